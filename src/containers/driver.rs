@@ -2,7 +2,7 @@
 use crate::compose::{self, ContainerSlice};
 use crate::sensor;
 use latido_config::{Compose, ResourceSpec};
-use latido_kind::{
+use latido_driver::{
     ActionDeadline, KindDriver, KindSensor, NativeAction, NativeState, SensorContext,
 };
 use latido_messages::Message;

@@ -8,8 +8,8 @@ use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
 use latido_config::{Durability, StateFile};
+use latido_driver::state::Defects;
 use latido_messages::msg;
-use latido_state::Defects;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 

@@ -2,10 +2,10 @@
 use crate::compose::stray_containers;
 use crate::sensor::INTERVAL;
 use latido_config::{GroupConfig, Resource};
-use latido_kind::SensorContext;
+use latido_driver::SensorContext;
+use latido_driver::state::{ResourceHealth, ResourceTable};
 use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
-use latido_state::{ResourceHealth, ResourceTable};
 use std::sync::Mutex;
 use std::time::Instant;
 

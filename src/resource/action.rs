@@ -451,7 +451,7 @@ impl Worker {
         let launch = Launch { family, ..Launch::default() };
         let mut command = self.prepare(program.command(action), action, limit);
         if let Some(dir) = self.runtime_dir().filter(|_| program.has_own_unit()) {
-            command.env(latido_kind::ACTION_RUNTIME_DIR, std::path::absolute(dir)?);
+            command.env(latido_driver::ACTION_RUNTIME_DIR, std::path::absolute(dir)?);
         }
         // Tell agents that this status is a recurring monitor, not an initial probe.
         let watched = index.filter(|_| action == "status");

@@ -1,7 +1,7 @@
 //! The commands behind a service, script or program, for those who search them for words.
 use crate::script::ScriptKind;
 use latido_config::{Resource, ResourceSpec};
-use latido_kind::machine::text_of;
+use latido_driver::machine::text_of;
 use latido_platform::systemd::show;
 use std::path::Path;
 

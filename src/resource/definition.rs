@@ -1,7 +1,7 @@
 //! The files that say how a group's resources start on this node: units, scripts and Compose files.
 use crate::script::{ScriptKind, unit_of};
 use latido_config::{GroupConfig, ResourceSpec};
-use latido_kind::group_provides;
+use latido_driver::group_provides;
 use latido_platform::process::printed_by;
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -8,8 +8,8 @@ use super::worker::Worker;
 use latido_api::Level;
 use latido_balance::{Balancer, DirectorRole};
 use latido_config::{IpvsPart, Resource, ResourceSpec};
+use latido_driver::state::ResourceHealth;
 use latido_platform::clock;
-use latido_state::ResourceHealth;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -21,7 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 impl Resources {
     /// Connects the workers to the sensors that they must ask. Call this before the first job.
-    pub fn connect(&self, sensors: &latido_kind::KindSensors) {
+    pub fn connect(&self, sensors: &latido_driver::KindSensors) {
         sensors.get().into_iter().for_each(|balancer| self.balance_with(balancer));
     }
 

@@ -1,6 +1,6 @@
 //! The table of the kinds of resource that live in crates of their own.
 use latido_config::ResourceSpec;
-use latido_kind::KindDriver;
+use latido_driver::KindDriver;
 use latido_platform::process_tree::Family;
 use std::path::Path;
 

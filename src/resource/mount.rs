@@ -11,7 +11,7 @@ mod share;
 use crate::native::MountContext;
 use disk::MountSource;
 use latido_config::Mount;
-use latido_kind::{ActionDeadline, NativeResult, NativeState};
+use latido_driver::{ActionDeadline, NativeResult, NativeState};
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::{ABORTED, MountTable, Mounted};
 use rustix::io::Errno;

@@ -5,7 +5,7 @@
 //! program and logs its output.
 use super::{kinds, mount, route, source};
 use latido_config::{Mount, ResourceSpec, Route};
-use latido_kind::{ActionDeadline, NativeAction, NativeState, RECORDS, print_reason};
+use latido_driver::{ActionDeadline, NativeAction, NativeState, RECORDS, print_reason};
 use latido_messages::Message;
 use latido_platform::output::ScriptOutput;
 use serde::{Deserialize, Serialize};
@@ -132,7 +132,7 @@ mod tests {
     fn a_long_reason_reaches_the_worker_as_a_message() {
         let why = msg!(mount_no_device, name = "x".repeat(500));
         let (reader, writer) = rustix::pipe::pipe().expect("a pipe");
-        let printed = format!("in English\n{}\n", latido_kind::reason_record(&why));
+        let printed = format!("in English\n{}\n", latido_driver::reason_record(&why));
         rustix::io::write(writer, printed.as_bytes()).expect("written");
         let mut output =
             ScriptOutput::new(reader, "test", "test".into(), log::Level::Debug).with_records();

@@ -5,7 +5,7 @@
 //! packets. So a floating address is added only after the machine's own, and is reordered if
 //! necessary.
 use latido_core::time::Instant;
-use latido_kind::machine::is_own_address;
+use latido_driver::machine::is_own_address;
 use latido_platform::netlink::{Flags, IfAddress, Interface, NetlinkSocket, Scope};
 use latido_platform::thread::lock;
 use std::collections::BTreeMap;

@@ -8,9 +8,9 @@ use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
 use super::{Resources, WorkerSlots};
 use latido_config::GroupConfig;
+use latido_driver::state::ResourceHealth;
 use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
-use latido_state::ResourceHealth;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex};
 

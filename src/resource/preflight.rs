@@ -4,7 +4,7 @@ use super::address::{OwnAddress, among, machines};
 use super::readiness::obstacles;
 use super::script::ScriptKind;
 use latido_config::{GroupConfig, NodeConfig, Resource, ResourceSpec, name_hash, subject};
-use latido_kind::Inspection;
+use latido_driver::Inspection;
 use latido_platform::netlink::NetlinkSocket;
 use std::path::Path;
 

@@ -5,7 +5,7 @@
 use super::readiness::Obstacle;
 use super::script::unit_of;
 use latido_config::GroupConfig;
-use latido_kind::group_provides;
+use latido_driver::group_provides;
 use latido_messages::msg;
 use latido_platform::systemd::{UnitProperties, show};
 use latido_platform::systemd_jobs::{WAITING_TARGETS, end_waits, full_name, systemctl};

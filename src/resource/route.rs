@@ -1,7 +1,7 @@
 //! Routes that move with their group.
 use super::events::kernel_error;
 use latido_config::Route;
-use latido_kind::{NativeResult, NativeState};
+use latido_driver::{NativeResult, NativeState};
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{Lifetime, NetlinkSocket, TableRoute};
 use rustix::io::Errno;

@@ -3,7 +3,7 @@ use super::native::Native;
 use super::ocf::Agent;
 use super::systemd::{SystemdService, UnitState, start_command, stop_command, unit_of_script};
 use latido_config::ResourceSpec;
-pub(super) use latido_kind::machine::{code_lines, text_of};
+pub(super) use latido_driver::machine::{code_lines, text_of};
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::permissions::{

@@ -6,9 +6,9 @@ use latido_api::Level;
 use latido_config::Resource;
 use latido_core::health::{HealthReason, LocalHealth};
 use latido_core::time::{Duration, Instant};
+use latido_driver::state::ResourceHealth;
 use latido_messages::{Message, msg};
 use latido_platform::clock;
-use latido_state::ResourceHealth;
 
 /// The default grace period for the first passing check after a start. With detection and the move,
 /// recovery stays within a minute.

@@ -4,7 +4,7 @@
 //! just before it in the main table: only there does the kernel remove an IPv4 route with its
 //! source address, even if Latido stalls or is killed.
 use super::events::kernel_error;
-use latido_kind::{NativeResult, NativeState};
+use latido_driver::{NativeResult, NativeState};
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{
     IfAddress, Lifetime, NetlinkResult, NetlinkSocket, Scope, TableRoute,

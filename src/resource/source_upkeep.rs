@@ -6,7 +6,7 @@
 use super::source;
 use super::worker::Worker;
 use latido_config::ResourceSpec;
-use latido_kind::NativeState;
+use latido_driver::NativeState;
 use latido_platform::netlink::NetlinkMonitor;
 use log::{debug, info};
 use rustix::fd::BorrowedFd;

@@ -8,12 +8,12 @@ use super::systemd::{SystemdService, UnitState};
 use super::worker::Worker;
 use latido_api::Level;
 use latido_config::{Resource, ResourceSpec};
+use latido_driver::state::ResourceHealth;
 use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit};
 use latido_platform::process_tree::WatchedProcess;
-use latido_state::ResourceHealth;
 use std::time::{Duration, Instant};
 
 /// The longest query interval for a resource that has failed, and that nothing restarts.

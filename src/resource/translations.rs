@@ -4,11 +4,11 @@
 //! but only while it is installed, and only on the interfaces that it covers.
 use super::events::log_warning;
 use super::worker::Worker;
+use latido_driver::state::ResourceTable;
 use latido_messages::msg;
 use latido_platform::netlink::forget_translations;
 use latido_platform::process_list::ListedProcess;
 use latido_platform::thread::lock;
-use latido_state::ResourceTable;
 use log::info;
 use std::net::IpAddr;
 

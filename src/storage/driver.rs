@@ -1,9 +1,9 @@
 //! The `drbd` resource as a kind. A volume is such a resource, followed by a mount.
 use crate::{drbd, sensor, volume};
 use latido_config::{NodeConfig, ResourceSpec};
-use latido_kind::machine::{is_installed, module};
-use latido_kind::{ActionDeadline, EarlierResources, Inspection, KindDriver, KindSensor};
-use latido_kind::{NativeAction, NativeState, Readiness, SensorContext};
+use latido_driver::machine::{is_installed, module};
+use latido_driver::{ActionDeadline, EarlierResources, Inspection, KindDriver, KindSensor};
+use latido_driver::{NativeAction, NativeState, Readiness, SensorContext};
 use latido_messages::{Message, msg};
 use serde_json::Value;
 use std::path::Path;

@@ -3,8 +3,8 @@ use crate::source::{rest, words};
 use crate::{Complaints, read_sources};
 use latido_testing::repository;
 
-const CRATES: [&str; 8] =
-    ["balance", "containers", "engine", "kind", "node", "resource", "state", "storage"];
+const CRATES: [&str; 7] =
+    ["balance", "containers", "driver", "engine", "node", "resource", "storage"];
 /// These run in processes of their own.
 const OTHER_PROCESSES: [&str; 4] = [
     "src/engine/supervisor/",

@@ -1,8 +1,8 @@
 //! Containers as Docker or Podman describes them, and the decision whether one has failed.
 use super::tools::{ContainerTools, items, one_line, text};
 use latido_config::ContainerEngine;
-use latido_kind::NativeResult;
-use latido_kind::resolved;
+use latido_driver::NativeResult;
+use latido_driver::resolved;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -74,7 +74,7 @@ fn read_mount(mount: &Value) -> (&str, &str, bool) {
 
 fn bind(path: &str) -> Option<DataPlace> {
     let path = PathBuf::from(path);
-    let real = latido_kind::resolved(&path);
+    let real = latido_driver::resolved(&path);
     SYSTEM_PATHS
         .iter()
         .all(|it| !path.starts_with(it) && !real.starts_with(it))

@@ -29,7 +29,7 @@ pub(crate) use wrappers::stray_containers;
 use container::{Container, StartedContainer, first_failure};
 use image::ContainerImage;
 use latido_config::Compose;
-use latido_kind::{ActionDeadline, NativeResult, NativeState, print_reason};
+use latido_driver::{ActionDeadline, NativeResult, NativeState, print_reason};
 use latido_messages::{Message, msg};
 use latido_platform::process_tree::Family;
 use needs::{lack, needs, outdated_compose};
@@ -46,7 +46,7 @@ const KILL_TIME: Duration = Duration::from_secs(1);
 const STOP_MARGIN: Duration = Duration::from_secs(5);
 
 fn slice_of(compose: &Compose) -> Result<ContainerSlice, Message> {
-    let runtime = std::env::var_os(latido_kind::ACTION_RUNTIME_DIR)
+    let runtime = std::env::var_os(latido_driver::ACTION_RUNTIME_DIR)
         .ok_or("the runtime directory is not set")?;
     Ok(ContainerSlice::of(compose, Path::new(&runtime)))
 }

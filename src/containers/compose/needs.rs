@@ -3,7 +3,7 @@
 use super::project::{ComposeProject, ComposeService};
 use super::tools::{ContainerTools, entries, items, text};
 use latido_config::{ContainerEngine, GroupConfig, Resource, ResourceSpec};
-use latido_kind::group_provides;
+use latido_driver::group_provides;
 use latido_messages::{Message, ids, msg};
 use serde_json::Value;
 use std::collections::BTreeSet;

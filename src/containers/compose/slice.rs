@@ -4,7 +4,7 @@
 //! found by their IDs, which each status query records in the runtime directory.
 use super::container::{Container, StartedContainer};
 use latido_config::{Compose, Durability, StateFile, name_hash};
-use latido_kind::{ActionDeadline, NativeResult};
+use latido_driver::{ActionDeadline, NativeResult};
 use latido_messages::{Message, msg};
 use latido_platform::process_tree::Family;
 use latido_platform::systemd;

@@ -1,6 +1,6 @@
 //! The command-line programs of Docker, Podman and Compose.
 use latido_config::{Compose, ContainerEngine};
-use latido_kind::ActionDeadline;
+use latido_driver::ActionDeadline;
 use latido_messages::{Message, msg};
 use latido_platform::process::{ChildExit, Launch, file_of, spawn_as};
 use latido_platform::process_list::ListedProcess;

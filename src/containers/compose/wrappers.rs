@@ -5,8 +5,8 @@
 use super::container::Container;
 use super::tools::{ContainerTools, QUERY_LIMIT};
 use latido_config::ContainerEngine;
-use latido_kind::ActionDeadline;
-use latido_kind::machine::code_lines;
+use latido_driver::ActionDeadline;
+use latido_driver::machine::code_lines;
 use std::path::Path;
 
 /// Whether the `commands` of a resource start containers.

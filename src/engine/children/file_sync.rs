@@ -8,6 +8,8 @@ use latido_config::{
 };
 use latido_core::group_input::GroupInput;
 use latido_core::id::{GroupId, JobId, NodeId};
+use latido_driver::state::Conditions;
+use latido_driver::state::SensorEvent;
 use latido_messages::msg;
 use latido_node::run_dir::last_good;
 use latido_node::run_dir::{RuntimeDir, uncopied_file};
@@ -15,8 +17,6 @@ use latido_platform::mailbox::Sender;
 use latido_platform::thread::lock;
 use latido_platform::threads;
 use latido_resource::{DataPhase, Resources};
-use latido_state::Conditions;
-use latido_state::SensorEvent;
 use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};

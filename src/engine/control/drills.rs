@@ -8,9 +8,9 @@ use latido_api::report::Report;
 use latido_core::group_input::GroupInput;
 use latido_core::id::{GroupId, NodeId};
 use latido_core::time::Instant;
+use latido_driver::state::SensorEvent;
 use latido_messages::msg;
 use latido_platform::clock;
-use latido_state::SensorEvent;
 
 /// A drill, and the id under which a client may wait for it.
 pub(super) struct OpenDrill {

@@ -31,5 +31,5 @@ pub use crate::state::link_problems::{LinkProblem, LinkProblems};
 pub use crate::state::paths::KnownPaths;
 pub use crate::state::{facts, own_links, safety};
 pub use hooks::ServerHooks;
-pub use latido_state::{Conditions, Defects, Observations};
+pub use latido_driver::state::{Conditions, Defects, Observations};
 pub use server::Server;

@@ -2,7 +2,7 @@
 use crate::state::engine_channel::{Wakeups, ring};
 use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_api::report::Report;
-use latido_state::{EngineCall, EngineHandle};
+use latido_driver::state::{EngineCall, EngineHandle};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, channel};
 use std::time::{Duration, Instant};

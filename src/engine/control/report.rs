@@ -17,11 +17,11 @@ use latido_core::id::{GroupId, LinkId, NodeId, NodeSet};
 use latido_core::io::{Counters, LinkState, NodeState, PeerLink, Phase};
 use latido_core::observations::Observation;
 use latido_core::time::Duration;
+use latido_driver::state::Observer;
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::link::LinesSeen;
 use latido_node::link_stats::quality::LinkQuality;
 use latido_node::logging::PastEvent;
-use latido_state::Observer;
 
 /// The number of events in a report.
 const EVENTS: usize = 20;

@@ -13,11 +13,11 @@ use latido_core::health::{GroupHealth, HealthReason};
 use latido_core::id::{GroupId, NodeId, NodeSet};
 use latido_core::io::{GroupStatus, NodeState, Phase, Status};
 use latido_core::observations::Observation;
+use latido_driver::state::Observer;
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::logging::stamp_at;
 use latido_platform::clock;
 use latido_resource::{CheckStatus, ResourceHealth, ResourceStatus};
-use latido_state::Observer;
 
 /// Reports a group's resources and their state on this node.
 pub(super) fn report(

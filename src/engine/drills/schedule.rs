@@ -2,8 +2,8 @@
 use latido_api::report::Report;
 use latido_api::{ControlRequest, Order};
 use latido_config::DrillSchedule;
+use latido_driver::state::EngineHandle;
 use latido_platform::calendar::weekday_and_minute;
-use latido_state::EngineHandle;
 use std::time::SystemTime;
 
 /// Orders a drill if one is due in this minute, and was not ordered yet. `last` is in minutes since

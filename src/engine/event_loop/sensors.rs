@@ -2,7 +2,7 @@
 use super::Engine;
 use latido_core::id::GroupId;
 use latido_core::io::Input;
-use latido_state::SensorEvent;
+use latido_driver::state::SensorEvent;
 
 impl Engine {
     pub(super) fn senses(&mut self) {

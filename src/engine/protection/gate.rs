@@ -5,11 +5,11 @@ use latido_api::problems::ProblemKind;
 use latido_config::lease::{KERNEL_LIFETIME, Silencer};
 use latido_config::{AddressConfig, NodeConfig, ResourceSpec, Rule};
 use latido_core::time::{Duration, Instant};
+use latido_driver::state::Defects;
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::logging::Logger;
 use latido_platform::gate::{Gate, Others, Tag, look_after_others};
 use latido_platform::netlink::{Interface, NetlinkSocket};
-use latido_state::Defects;
 use std::net::IpAddr;
 use std::path::Path;
 

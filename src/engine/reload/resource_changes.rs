@@ -10,11 +10,11 @@ use latido_api::report::{GroupReport, Report};
 use latido_api::{ControlReply, Order};
 use latido_config::{GroupConfig, NodeConfig, Resource, Rule, shown_identity};
 use latido_core::io::Phase;
+use latido_driver::state::EngineHandle;
 use latido_messages::msg;
 use latido_node::run_dir::RuntimeDir;
 use latido_node::run_dir::last_good;
 use latido_resource::{GroupChange, GroupChanger, Leftovers, is_same};
-use latido_state::EngineHandle;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 

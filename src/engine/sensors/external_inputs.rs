@@ -8,11 +8,11 @@ use latido_config::{Durability, GroupConfig, NodeConfig, Resource, TrackedCheck,
 use latido_core::id::GroupId;
 use latido_core::observations::Observation;
 use latido_core::tracking::Tracking;
+use latido_driver::state::{Conditions, Observations, Observer, SensorEvent};
 use latido_platform::clock;
 use latido_platform::mailbox::Sender;
 use latido_platform::process::Wake;
 use latido_resource::Orders;
-use latido_state::{Conditions, Observations, Observer, SensorEvent};
 use rustix::fd::{AsFd, BorrowedFd};
 use std::io;
 use std::path::{Path, PathBuf};

@@ -3,11 +3,11 @@
 use super::external_inputs::HEALTH;
 use latido_api::Level;
 use latido_config::{Durability, HealthLimits, StateFile};
+use latido_driver::state::Conditions;
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::health::{HealthSample, HealthSensors, Unfit};
 use latido_platform::threads;
-use latido_state::Conditions;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::time::{Duration, Instant};

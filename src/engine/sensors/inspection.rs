@@ -8,12 +8,12 @@ use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
 use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::observations::Observation;
+use latido_driver::state::{Observations, Observer};
 use latido_messages::{Message, msg};
 use latido_node::hooks::NotifyCall;
 use latido_node::run_dir::REPLACEMENT_FILE;
 use latido_platform::threads;
 use latido_resource::ResourceStatus;
-use latido_state::{Observations, Observer};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 

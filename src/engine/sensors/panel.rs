@@ -6,12 +6,12 @@ use latido_api::ControlRequest;
 use latido_api::problems::ProblemKind;
 use latido_api::report::Report;
 use latido_api::{Level, Order};
+use latido_driver::state::Defects;
+use latido_driver::state::EngineHandle;
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use latido_platform::threads;
-use latido_state::Defects;
-use latido_state::EngineHandle;
 use std::time::{Duration, Instant};
 
 /// Polling interval of the button: shorter than a press, longer than contact bounce.

@@ -6,9 +6,9 @@ use latido_api::report::{GroupReport, Report};
 use latido_config::{GroupConfig, NodeConfig, ResourceSpec};
 use latido_core::id::GroupId;
 use latido_core::io::{NodeState, Phase};
+use latido_driver::state::EngineHandle;
 use latido_platform::threads;
 use latido_resource::{CrmView, Orders, Roles};
-use latido_state::EngineHandle;
 use std::path::Path;
 use std::time::{Duration, Instant};
 

@@ -2,11 +2,11 @@
 //! the replicated files of any group.
 use latido_config::{GroupConfig, NodeConfig};
 use latido_core::observations::Observation;
+use latido_driver::state::log_readiness;
+use latido_driver::state::{Observations, Observer};
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::{is_full, is_read_only};
 use latido_resource::{Inspection, Obstacle, obstacles, prepare_units};
-use latido_state::log_readiness;
-use latido_state::{Observations, Observer};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 

@@ -3,10 +3,10 @@
 //! The status is polled, and only changes are sent.
 use crate::state::shared_threads::SharedThreads;
 use latido_api::report::Report;
+use latido_driver::state::EngineHandle;
 use latido_messages::Message;
 use latido_node::logging::systemd::SdNotify;
 use latido_platform::threads;
-use latido_state::EngineHandle;
 use std::time::{Duration, Instant};
 
 /// Polling interval.

@@ -5,11 +5,11 @@
 use latido_api::Level;
 use latido_config::NodeConfig;
 use latido_core::id::NodeId;
+use latido_driver::state::SensorEvent;
 use latido_node::logging::Logger;
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use latido_platform::mailbox::Sender;
 use latido_platform::threads;
-use latido_state::SensorEvent;
 use std::time::{Duration, Instant};
 
 /// Minimum and maximum polling interval.

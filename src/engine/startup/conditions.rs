@@ -4,12 +4,12 @@ use super::Startup;
 use crate::sensors::external_inputs::{ConditionRelay, FILE};
 use crate::state::facts::Facts;
 use crate::supervisor;
-use latido_kind::{KindSensors, NodeLog, SensorContext};
+use latido_driver::state::SensorEvent;
+use latido_driver::{KindSensors, NodeLog, SensorContext};
 use latido_platform::mailbox::Sender;
 use latido_platform::threads;
 use latido_resource::Orders;
 use latido_resource::kinds::KINDS;
-use latido_state::SensorEvent;
 use std::io;
 use std::sync::Arc;
 

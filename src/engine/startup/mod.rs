@@ -34,6 +34,10 @@ use latido_core::id::{LinkId, LinkSet};
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Instant;
 use latido_core::{Cluster, Identity};
+use latido_driver::state::EngineHandle;
+use latido_driver::state::Observations;
+use latido_driver::state::SensorEvent;
+use latido_driver::state::{Conditions, Defects};
 use latido_messages::MessageTable;
 use latido_node::fence::{FenceResult, Fences, SelfFencer};
 use latido_node::link::{Opener, Ports};
@@ -49,10 +53,6 @@ use latido_platform::signal::Signals;
 use latido_platform::{clock, sched};
 use latido_recorder::RecordedCluster;
 use latido_resource::{AddressConflict, JobResult, Resources};
-use latido_state::EngineHandle;
-use latido_state::Observations;
-use latido_state::SensorEvent;
-use latido_state::{Conditions, Defects};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -417,7 +417,7 @@ impl Startup<'_> {
         &self,
         facts: &Facts,
         senses: Sender<SensorEvent>,
-    ) -> Result<latido_kind::KindSensors, String> {
+    ) -> Result<latido_driver::KindSensors, String> {
         let Startup { config, runtime, logger, .. } = *self;
         let (found, runtime) = ((&facts.unfit, &facts.conditions), runtime.path());
         let describe = |error| format!("cannot start a thread: {error}");

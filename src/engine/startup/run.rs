@@ -16,6 +16,7 @@ use latido_api::{Level, Names};
 use latido_config::NodeConfig;
 use latido_config::lease::Silencer;
 use latido_core::time::Instant;
+use latido_driver::state::Defects;
 use latido_messages::Message;
 use latido_node::logging;
 use latido_node::logging::Logger;
@@ -26,7 +27,6 @@ use latido_node::run_dir::{self, RuntimeDir};
 use latido_platform::signal::Signals;
 use latido_platform::{clock, sched, signal};
 use latido_resource::kinds::KINDS;
-use latido_state::Defects;
 use std::io::Write as _;
 use std::sync::Arc;
 

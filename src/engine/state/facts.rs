@@ -16,12 +16,12 @@ use latido_core::Rule;
 use latido_core::id::NodeId;
 use latido_core::limits::LINKS_MAX;
 use latido_core::time::Instant;
+use latido_driver::state::{Conditions, Defects};
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::{fence as devices, reachability};
 use latido_platform::gate::Ungated;
 use latido_platform::health::Unfit;
 use latido_platform::watchdog;
-use latido_state::{Conditions, Defects};
 
 /// Settings that are fixed until a reload, and handles to shared state.
 #[derive(Clone, Debug, Default)]
@@ -88,11 +88,11 @@ pub struct Facts {
     /// The local state of each resource.
     pub resource_board: latido_resource::ResourceTable,
     /// What would make a takeover fail here, and the other observations about the groups.
-    pub obstacles: latido_state::Observations,
+    pub obstacles: latido_driver::state::Observations,
     /// The checks that this node repeats against an owner.
     pub outside: Option<std::sync::Arc<super::outside::OutsideChecks>>,
     /// The way to the status and to the core, for the engine's own threads.
-    pub engine: latido_state::EngineHandle,
+    pub engine: latido_driver::state::EngineHandle,
     /// The channel for commands to the resource workers.
     pub orders: Option<latido_resource::Orders>,
     /// The health checks of the resources.
@@ -114,7 +114,7 @@ pub struct Facts {
     /// The peers' addresses on each link.
     pub paths: super::paths::KnownPaths,
     /// The sensors of the kinds of resource.
-    pub kinds: latido_kind::KindSensors,
+    pub kinds: latido_driver::KindSensors,
     /// The translatable messages behind the texts in `gate` and `realtime`.
     pub messages: MessageTable,
 }

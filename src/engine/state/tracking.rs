@@ -10,12 +10,12 @@ use latido_core::group_input::GroupInput;
 use latido_core::id::GroupId;
 use latido_core::time;
 use latido_core::tracking::Tracking;
+use latido_driver::state::Conditions;
+use latido_driver::state::SensorEvent;
 use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::mailbox::Sender;
 use latido_platform::threads;
-use latido_state::Conditions;
-use latido_state::SensorEvent;
 use std::time::{Duration, Instant};
 
 /// How long the companion may take to start.

@@ -5,14 +5,14 @@ use latido_config::NodeConfig;
 use latido_core::id::{GroupId, GroupSet};
 use latido_core::time::{Duration, Instant};
 use latido_core::{Cluster, Config, Settings};
+use latido_driver::state::Defects;
+use latido_driver::state::EngineHandle;
 use latido_messages::msg;
 use latido_node::hooks::NotifyCall;
 use latido_node::run_dir::{AWAITING_PEER, Adoption, OFFER_LASTS};
 use latido_platform::clock;
 use latido_platform::threads;
 use latido_resource::kinds::KINDS;
-use latido_state::Defects;
-use latido_state::EngineHandle;
 use std::path::Path;
 use std::{fs, io};
 

@@ -2,11 +2,11 @@
 use crate::state::shared_threads::{Sensor, SharedThreads};
 use latido_api::Level;
 use latido_api::problems::ProblemKind;
+use latido_driver::state::Defects;
 use latido_messages::Message;
 use latido_node::logging::Logger;
 use latido_platform::process::Wake;
 use latido_platform::threads;
-use latido_state::Defects;
 use rustix::fd::{AsFd, BorrowedFd};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};

@@ -121,7 +121,7 @@ fn list(voters: &BTreeSet<String>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use latido_state::Defects;
+    use latido_driver::state::Defects;
     use latido_testing::TempDir;
     use std::fs;
 

@@ -3,7 +3,7 @@
 //! Linux answers ARP on every card for all of its addresses. A peer may thus have learned the Wi-Fi
 //! card for our wired address, and its frames would miss a socket that is bound to the wired card.
 //! An ordinary request would correct that too, but its replies could spoil our entry for the peer.
-use latido_kind::machine::is_own_address;
+use latido_driver::machine::is_own_address;
 use latido_platform::announce;
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::packet::PacketSocket;

@@ -2,7 +2,7 @@
 use super::holders::{self, MountHolder};
 use super::{MountTarget, RESERVE, share};
 use latido_config::VOLUMES_RUN_DIR;
-use latido_kind::{ActionDeadline, NativeResult};
+use latido_driver::{ActionDeadline, NativeResult};
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::fs_freeze;

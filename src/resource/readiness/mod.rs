@@ -7,7 +7,7 @@ mod storage;
 mod unit;
 
 use latido_config::{CheckKind, GroupConfig, Resource, ResourceSpec};
-use latido_kind::{EarlierResources, Inspection, Readiness};
+use latido_driver::{EarlierResources, Inspection, Readiness};
 use latido_messages::{Message, msg};
 use latido_platform::netlink::NetlinkSocket;
 

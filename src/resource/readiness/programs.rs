@@ -121,7 +121,7 @@ pub(super) fn interpreter(program: &Path, earlier: &EarlierResources) -> Readine
         first => first,
     };
     let is_missing = |name: &&str| {
-        user_program::find(name.as_ref(), &latido_kind::machine::SYSTEM_DIRS).is_none()
+        user_program::find(name.as_ref(), &latido_driver::machine::SYSTEM_DIRS).is_none()
             && !earlier.may_bring(Path::new(name))
     };
     match needed.filter(is_missing) {

@@ -3,7 +3,7 @@ use super::{EarlierResources, Inspection, Readiness};
 use crate::mount::{self, disk};
 use disk::MountSource;
 use latido_config::Mount;
-use latido_kind::machine::{is_installed, module};
+use latido_driver::machine::{is_installed, module};
 use latido_messages::msg;
 use latido_platform::mount_table::MountTable;
 use std::path::Path;

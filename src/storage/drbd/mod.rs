@@ -16,7 +16,7 @@ pub use settings::DrbdSettings;
 use state::Ready;
 pub use state::{DrbdPeer, DrbdResource, DrbdState};
 
-use latido_kind::{ActionDeadline, NativeResult, NativeState};
+use latido_driver::{ActionDeadline, NativeResult, NativeState};
 use latido_platform::clock;
 use latido_platform::mount_table::MountTable;
 use std::path::Path;

@@ -3,7 +3,7 @@ use latido_api::Level;
 use latido_config::{NodeConfig, ResourceSpec};
 use latido_core::id::{GroupId, GroupSet, NodeId};
 use latido_core::outdating::DISKS_MAX;
-use latido_kind::NodeLog;
+use latido_driver::NodeLog;
 use std::net::IpAddr;
 
 /// A DRBD resource that this node shares with others.

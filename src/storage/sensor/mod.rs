@@ -27,14 +27,14 @@ use latido_api::{Level, groups_with};
 use latido_config::{ResourceSpec, Rule, drbd_condition};
 use latido_core::Cluster;
 use latido_core::io::Phase;
-use latido_kind::NodeLog;
-use latido_kind::{KindSensor, SensorContext};
+use latido_driver::NodeLog;
+use latido_driver::state::EngineHandle;
+use latido_driver::state::{Conditions, Defects};
+use latido_driver::{KindSensor, SensorContext};
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::process::printed_by;
 use latido_platform::threads;
-use latido_state::EngineHandle;
-use latido_state::{Conditions, Defects};
 use requests::{DiskRequests, disk_id};
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -306,7 +306,7 @@ impl DrbdWatcher {
     }
 }
 
-fn set_problems(defects: &Defects, key: latido_state::DefectKey, problems: Vec<Message>) {
+fn set_problems(defects: &Defects, key: latido_driver::state::DefectKey, problems: Vec<Message>) {
     match problems.is_empty() {
         true => defects.clear(key),
         false => _ = defects.set(key, Message::join(problems, ". ")),

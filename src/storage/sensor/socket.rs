@@ -6,7 +6,7 @@
 //! `latido drbd serve` sends [`ACCEPT`] and the resource, and gets no reply.
 use crate::drbd::{ACCEPT, HANDLER_SOCKET};
 use latido_api::Level;
-use latido_kind::NodeLog;
+use latido_driver::NodeLog;
 use latido_messages::printable_with;
 use rustix::fd::{AsFd, BorrowedFd};
 use std::fs;

@@ -5,7 +5,7 @@ use crate::drbd::{self, run};
 use latido_config::{
     Durability, VOLUMES_DEV_DIR, VOLUMES_RUN_DIR, VolumeConfig, replace_file, volume_device,
 };
-use latido_kind::machine::{has_module, is_installed};
+use latido_driver::machine::{has_module, is_installed};
 use latido_messages::{Message, msg};
 use latido_platform::{backoff::poll_pause, systemd};
 use rustix::fs::{Mode, OFlags};

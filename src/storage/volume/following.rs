@@ -7,7 +7,7 @@ use super::{VolumeLock, VolumeRecord};
 use crate::drbd::{self, DrbdResource};
 use latido_api::Client;
 use latido_api::dial::PeerPath;
-use latido_kind::machine::is_own_address;
+use latido_driver::machine::is_own_address;
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use std::net::{IpAddr, Ipv4Addr};

@@ -19,6 +19,8 @@ use latido_config::{AddressConfig, NodeConfig, Resource};
 use latido_core::id::GroupId;
 use latido_core::observations::Observation;
 use latido_core::time::{Duration, Instant};
+use latido_driver::state::Observer;
+use latido_driver::state::SensorEvent;
 use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::mailbox::Sender;
@@ -26,8 +28,6 @@ use latido_platform::netlink::{IfAddress, Interface, NetlinkMonitor, NetlinkSock
 use latido_platform::process::wait_readable;
 use latido_platform::threads;
 use latido_resource::{ExpectedAddress, ExpectedAddresses, ResourceHealth};
-use latido_state::Observer;
-use latido_state::SensorEvent;
 use other_cards::OtherCards;
 use std::collections::BTreeMap;
 use std::io;
@@ -230,7 +230,7 @@ impl NetworkWatcher {
                 Vec::from_iter(detour.map(|interface| msg!(network_detour, address, interface)));
             let what = (Observation::NotReady, Observer::Route);
             let before = self.facts.obstacles.set(index, what, now.clone());
-            latido_state::log_readiness(self.facts.names.group(first.group), &before, &now);
+            latido_driver::state::log_readiness(self.facts.names.group(first.group), &before, &now);
         }
     }
 

@@ -16,9 +16,9 @@ use latido_config::{GroupConfig, NodeConfig, ResourceSpec, name_hash};
 use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::io::Phase;
 use latido_core::observations::Observation;
+use latido_driver::state::Observer;
 use latido_platform::clock;
 use latido_resource::ResourceDefinition;
-use latido_state::Observer;
 use std::time::{Duration, Instant, SystemTime};
 
 /// How long a reason is announced after its drill.

@@ -3,9 +3,9 @@
 use latido_config::NodeConfig;
 use latido_core::group_input::GroupInput;
 use latido_core::id::{GroupId, GroupSet};
+use latido_driver::state::SensorEvent;
 use latido_node::hooks::NotifyCall;
 use latido_platform::mailbox::Sender;
-use latido_state::SensorEvent;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};

@@ -3,7 +3,7 @@ use super::*;
 use crate::native::MountContext;
 use crate::{mount, route, source};
 use latido_config::{Mount, Route};
-use latido_kind::{ActionDeadline, NativeState};
+use latido_driver::{ActionDeadline, NativeState};
 use latido_platform::namespace::new_machine;
 use latido_testing::{TempDir, write_script};
 use rustix::mount::{MountFlags, MountPropagationFlags, mount_change, mount_remount};

@@ -1,4 +1,5 @@
 //! The part of a kind of resource that lives as long as the engine, and what it may use.
+use crate::state::{Conditions, Defects, EngineHandle, Observations, ResourceTable, SensorEvent};
 use latido_api::checks::ChecksReport;
 use latido_api::problems::NodeProblem;
 use latido_api::protocol::{ControlReply, Order};
@@ -8,7 +9,6 @@ use latido_core::Cluster;
 use latido_core::id::GroupId;
 use latido_messages::Message;
 use latido_platform::mailbox::Sender;
-use latido_state::{Conditions, Defects, EngineHandle, Observations, ResourceTable, SensorEvent};
 use std::any::Any;
 use std::fmt;
 use std::net::SocketAddr;

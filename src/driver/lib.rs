@@ -22,6 +22,7 @@ mod driver;
 pub mod machine;
 mod readiness;
 mod sensor;
+pub mod state;
 
 pub use action::{
     ACTION_RUNTIME_DIR, ActionDeadline, NativeAction, NativeResult, NativeState, RECORDS,

@@ -1,6 +1,6 @@
 //! Observations about this node's groups. The status shows their reasons; the core learns only
 //! whether they hold.
-use crate::SensorEvent;
+use crate::state::SensorEvent;
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_core::id::GroupId;
