@@ -4,4 +4,3 @@
 //! has no stable interface. ARCHITECTURE.md describes all crates.
 
 pub mod cli;
-pub mod linktest;

@@ -1,5 +1,5 @@
 //! `latido link test`: diagnosis of a heartbeat link.
-use crate::linktest::{self, LinkTest, LinkVerdict};
+use crate::cli::linktest::{self, LinkTest, LinkVerdict};
 use clap::Subcommand;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError};

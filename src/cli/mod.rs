@@ -29,6 +29,7 @@ mod key;
 pub mod keygen;
 mod ldirectord;
 mod link;
+mod linktest;
 mod maintenance;
 pub mod migrate;
 mod mon;

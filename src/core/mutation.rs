@@ -167,7 +167,7 @@ impl PlacementMutation {
         [Self::WishIsVeto, Self::ForgetsFailures, Self::WarningIsFault];
 }
 
-/// A mistake in the replication of files (src/sync/design.md).
+/// A mistake in the replication of files (src/companions/sync/design.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum FileMutation {

@@ -1,194 +1,141 @@
-//! Rule `fencing`, and watchdogs: a group moves when it is certain that its owner is off.
-use crate::scene::*;
-use latido_core::io::{Command, Event, Phase, Proof};
-use latido_core::{Rule, StopFailure};
-use latido_sim::machine::{RunState, ScriptBehaviour};
-use latido_sim::{Fault, Setup, SimFenceDevice, World};
+//! Devices that switch machines off and on: fence devices, and watchdogs.
+use super::fault::Fault;
+use super::machine::PendingInput;
+use super::trace::TraceLine;
+use super::world::{SimEvent, World};
+use latido_core::id::{JobId, NodeId};
+use latido_core::io::{Fenced, Watchdog};
+use latido_core::time::Duration;
 
-fn fenced() -> Setup {
-    Setup { rule: Rule::Fencing, fence_delay: 200 * MS, ..Setup::default() }
+/// The fence device that switches one machine's power. It may be slow, late or broken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SimFenceDevice {
+    /// Whether it cuts the power. If not, it reports a failure.
+    pub strikes: bool,
+    /// Whether it can confirm the cut. If not, it reports a failure.
+    pub knows: bool,
+    /// Whether it reports success even after a failure.
+    pub lies: bool,
+    /// The delay from the request to the cut, in µs.
+    pub off_after: u64,
+    /// How long the power is off, in µs.
+    pub dark: u64,
+    /// The delay from the cut to the report, in µs. It may exceed the time without power.
+    pub report_after: u64,
 }
 
-fn proven(event: &Event) -> bool {
-    matches!(event, Event::Proven(_, Proof::Fence))
+impl SimFenceDevice {
+    /// A fast and reliable relay.
+    pub const GOOD: SimFenceDevice = SimFenceDevice {
+        strikes: true,
+        knows: true,
+        lies: false,
+        off_after: 1_000,
+        dark: 20_000,
+        report_after: 500,
+    };
 }
 
-#[test]
-fn a_power_cut_is_taken_over_once_the_fence_is_confirmed() {
-    for seed in 0..20 {
-        let mut world = pair(Setup { seed, ..fenced() });
-        run(&mut world, seed * 1_313);
-        let at = world.now;
-        world.apply(Fault::Device(0, SimFenceDevice { dark: 3 * SECOND, ..SimFenceDevice::GOOD }));
-        world.apply(Fault::PowerOff(0));
-        run(&mut world, 2 * SECOND);
-        // The standby waits for `fence_delay`, so that the owner could fence first.
-        let fenced_at = when(&world, 1, at, |event| matches!(event, Event::Fencing(_)));
-        assert!(
-            fenced_at - at >= world.setup.dead - world.setup.interval + world.setup.fence_delay
-        );
-        assert!(when(&world, 1, at, starting) >= when(&world, 1, at, proven), "seed {seed}");
-        assert_eq!(world.serving(0), [1]);
-        // The fence device powers node 0 on again. It rejoins, and the group does not move.
-        run(&mut world, 10 * SECOND);
-        assert_eq!((world.serving(0), world.moves), (vec![1], 2), "seed {seed}");
-    }
-}
-
-#[test]
-fn in_a_partition_the_owner_fences_first() {
-    for seed in 0..20 {
-        let mut world = pair(Setup { seed, ..fenced() });
-        run(&mut world, seed * 1_313);
-        let at = world.now;
-        for (from, to) in [(0, 1), (1, 0)] {
-            cut(&mut world, from, to, true);
+impl World {
+    /// Starts a fence of `target` on behalf of `node`.
+    pub(super) fn fence(&mut self, node: usize, target: NodeId, request: JobId) {
+        self.trace.push(self.now, node, TraceLine::Ordered("fence n", target.index()));
+        let device = self.devices[target.index()];
+        let off = self.now + device.off_after;
+        if device.strikes {
+            self.pending_fences += 1;
+            self.schedule(off, SimEvent::FenceCut { target: target.index(), dark: device.dark });
         }
-        run(&mut world, 60 * SECOND);
-        assert!(event_time(&world, 0, at, proven).is_some());
-        assert_eq!((world.serving(0), world.moves), (vec![0], 1), "seed {seed}");
-        // The fenced node has not seen its peer since the reboot, so it does not fence back.
-        assert_eq!(event_time(&world, 1, at, |event| matches!(event, Event::Fencing(_))), None);
+        let confirmed = device.strikes && device.knows && !self.has_running_clone(target.index());
+        let outcome = match confirmed || device.lies {
+            true => Fenced::Confirmed,
+            false => Fenced::Failed,
+        };
+        let process = self.machines[node].process;
+        let report_fence = SimEvent::FenceReport { node, process, target, request, outcome };
+        self.schedule(off + device.report_after, report_fence);
     }
-}
 
-#[test]
-fn a_confirmation_that_comes_after_the_machine_is_back_proves_nothing() {
-    let mut world = pair(fenced());
-    let at = world.now;
-    let late =
-        SimFenceDevice { dark: 100 * MS, report_after: 300 * SECOND, ..SimFenceDevice::GOOD };
-    world.apply(Fault::Device(0, late));
-    assert_eq!(ask(&mut world, 1, Command::Fence(node(0))), Ok(()));
-    world.apply(Fault::Device(0, SimFenceDevice::GOOD));
-    run(&mut world, 320 * SECOND);
-    assert!(event_time(&world, 1, at, |event| matches!(event, Event::FenceLate(_))).is_some());
-    assert_eq!(world.serving(0).len(), 1);
-}
-
-#[test]
-fn without_a_proof_nobody_takes_over_until_the_operator_vouches() {
-    let mut world = pair(fenced());
-    let at = world.now;
-    world.apply(Fault::Device(0, SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD }));
-    world.apply(Fault::PowerOff(0));
-    run(&mut world, 120 * SECOND);
-    assert!(event_time(&world, 1, at, |event| matches!(event, Event::FenceFailed(_))).is_some());
-    assert!(world.serving(0).is_empty());
-    assert_eq!(ask(&mut world, 1, Command::ConfirmDead(node(0))), Ok(()));
-    run(&mut world, SECOND);
-    assert_eq!(world.serving(0), [1]);
-}
-
-#[test]
-fn a_goodbye_is_a_proof() {
-    let mut world = pair(fenced());
-    let at = world.now;
-    assert_eq!(ask(&mut world, 0, Command::Shutdown), Ok(()));
-    run(&mut world, SECOND);
-    assert_eq!((world.exited(0), world.serving(0)), (true, vec![1]));
-    assert_eq!(event_time(&world, 1, at, |event| matches!(event, Event::Fencing(_))), None);
-}
-
-#[test]
-fn a_failed_stop_leads_to_fencing() {
-    let mut world = pair(Setup { stop_failure: StopFailure::Fence, ..fenced() });
-    let at = world.now;
-    world.service(0, 0).stop = ScriptBehaviour::Hangs;
-    world.apply(Fault::Able(0, 0, false));
-    run(&mut world, 2 * SECOND);
-    assert!(event_time(&world, 1, at, proven).is_some(), "{}", world.story());
-    assert_eq!(world.serving(0), [1]);
-}
-
-fn with_watchdogs() -> World {
-    let mut world = World::new(Setup {
-        nodes: 3,
-        rule: Rule::Majority,
-        drift: vec![-10_000, 10_000, 10_000],
-        watchdog: Some(SECOND),
-        ..Setup::default()
-    });
-    for node in 0..3 {
-        world.apply(Fault::PowerOn(node));
+    /// Whether a clone of `target` is running. Then a fence cannot be confirmed.
+    fn has_running_clone(&self, target: usize) -> bool {
+        target < self.setup.clones && self.machines[self.setup.nodes + target].on
     }
-    run(&mut world, 10 * SECOND);
-    assert_eq!(world.serving(0), [0]);
-    world
-}
 
-#[test]
-fn a_frozen_owner_is_reset_before_anybody_takes_over() {
-    for seed in 0..20 {
-        let mut world = with_watchdogs();
-        run(&mut world, seed * 1_313);
-        let at = world.now;
-        world.apply(Fault::Freeze(0));
-        run(&mut world, 10 * SECOND);
-        // The checker would have detected two owners.
-        assert_eq!(world.serving(0), [1], "seed {seed}\n{}", world.story());
-        assert!(when(&world, 1, at, starting) - at > SECOND);
-        assert_eq!(world.service(0, 0).runs, RunState::Nothing);
-        assert_eq!(world.faults.get("reset"), Some(&1), "seed {seed}");
+    pub(super) fn cut_power(&mut self, target: usize, dark: u64) {
+        self.pending_fences -= 1;
+        self.apply(Fault::PowerOff(target));
+        self.plan(self.now + dark, Fault::PowerOn(target));
     }
-}
 
-#[test]
-fn a_killed_engine_that_comes_back_in_time_is_not_reset() {
-    let mut world = with_watchdogs();
-    for _ in 0..20 {
-        world.apply(Fault::Kill(0));
-        run(&mut world, 50 * MS);
-        world.apply(Fault::Revive(0));
-        run(&mut world, 3 * SECOND);
-    }
-    assert_eq!((world.serving(0), world.moves), (vec![0], 1));
-    assert_eq!(world.faults.get("reset"), None);
-}
-
-#[test]
-fn a_stop_that_hangs_ends_in_a_reset_within_the_lease() {
-    let mut world = with_watchdogs();
-    let at = world.now;
-    world.service(0, 0).stop = ScriptBehaviour::Hangs;
-    world.service(0, 0).limit = 60 * SECOND;
-    for other in [1, 2] {
-        cut(&mut world, 0, other, true);
-        cut(&mut world, other, 0, true);
-    }
-    run(&mut world, 10 * SECOND);
-    assert_eq!(world.serving(0), [1], "{}", world.story());
-    assert_eq!(world.faults.get("reset"), Some(&1));
-    assert!(when(&world, 1, at, starting) > at);
-    assert_ne!(world.status(0).unwrap().groups[0].local, Phase::Running);
-}
-
-#[test]
-fn a_group_does_not_start_while_a_peer_reports_leftovers() {
-    for step in 0..10 {
-        let mut world = with_watchdogs();
-        let since = world.now;
-        // The owner cannot stop and is isolated. Its daemon is killed after the last pet, so the
-        // kernel pets the watchdog once more. It then rejoins, and its stop fails again.
-        world.apply(Fault::Stops(0, 0, ScriptBehaviour::Fails));
-        world.apply(Fault::Able(0, 0, false));
-        run(&mut world, 100 * MS);
-        let lease = world.setup.lease();
-        for other in [1, 2] {
-            cut(&mut world, 0, other, true);
-            cut(&mut world, other, 0, true);
+    /// Delivers the device's report, unless the requesting engine has ended.
+    pub(super) fn report_fence(
+        &mut self,
+        (node, process): (usize, u64),
+        target: NodeId,
+        request: JobId,
+        outcome: Fenced,
+    ) {
+        let lies = self.devices[target.index()].lies;
+        let outcome =
+            if self.has_running_clone(target.index()) && !lies { Fenced::Failed } else { outcome };
+        if self.machines[node].process == process {
+            self.enqueue(node, PendingInput::Fenced { node: target, request, outcome });
         }
-        run(&mut world, lease - SECOND + (step + 1) * 50 * MS);
-        world.apply(Fault::KillAll(0));
-        world.apply(Fault::Revive(0));
-        for other in [1, 2] {
-            cut(&mut world, 0, other, false);
-            cut(&mut world, other, 0, false);
+    }
+
+    pub(super) fn no_fence_pending(&self) -> bool {
+        self.pending_fences == 0
+    }
+
+    pub(super) fn watchdog(&mut self, node: usize, action: Watchdog) {
+        match action {
+            Watchdog::Pet => {
+                let Some(timeout) = self.setup.watchdog else { return };
+                let machine = &mut self.machines[node];
+                // The watchdog drifts with the machine's clock.
+                let local = machine.clock.local(self.now) + Duration::from_micros(timeout);
+                let at = machine.clock.when(local);
+                let was_disarmed = machine.watchdog_expiry.is_none();
+                machine.watchdog_expiry = Some(at);
+                machine.closed = false;
+                let boot = machine.boot;
+                if was_disarmed {
+                    self.schedule(at, SimEvent::WatchdogDue { node, boot });
+                }
+            }
+            Watchdog::Reset(group) => {
+                self.trace.push(self.now, node, TraceLine::Ordered("reset", group.index()));
+                let within = self.setup.reset_takes.unwrap_or(0);
+                let at = self.now + self.random.between(0, within);
+                self.schedule(at, SimEvent::Reset { node, boot: self.machines[node].boot });
+            }
         }
-        // The checker would detect two owners.
-        run(&mut world, 10 * SECOND);
-        let claimed = when(&world, 1, since, |event| matches!(event, Event::Claim(..)));
-        assert!(when(&world, 1, since, starting) > claimed + lease - world.setup.dead);
-        assert_eq!((world.serving(0), world.faults.get("reset")), (vec![1], Some(&1)));
+    }
+
+    /// Resets the machine if its watchdog has expired, and otherwise schedules another check.
+    pub(super) fn check_watchdog(&mut self, node: usize, boot: u64) {
+        let machine = &mut self.machines[node];
+        let Some(at) = machine.watchdog_expiry.filter(|_| machine.on && machine.boot == boot)
+        else {
+            return;
+        };
+        if machine.suspended.is_some() {
+            // The watchdog pauses with its machine.
+            let at = self.now + self.setup.dead;
+            self.schedule(at, SimEvent::WatchdogDue { node, boot });
+        } else if self.now >= at {
+            self.trace.push(self.now, node, TraceLine::Note("is reset by its watchdog"));
+            self.reset(node, boot);
+        } else {
+            self.schedule(at, SimEvent::WatchdogDue { node, boot });
+        }
+    }
+
+    pub(super) fn reset(&mut self, node: usize, boot: u64) {
+        if self.machines[node].on && self.machines[node].boot == boot {
+            *self.faults.entry("reset").or_default() += 1;
+            self.apply(Fault::PowerOff(node));
+            self.plan(self.now + self.setup.dead / 2, Fault::PowerOn(node));
+        }
     }
 }

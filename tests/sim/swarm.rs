@@ -1,345 +1,533 @@
-//! Random fault tests with fresh seeds, and with every seed that has ever failed.
-//!
-//! `LATIDO_SIM_SEED=…` replays one seed. `LATIDO_SIM_SECONDS=…` sets the duration (default 30).
-use latido_sim::{Fingerprint, Setup, Violation, data_swarm, harsh, order_swarm, swarm};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+//! Swarm testing. Each seed determines its own settings and mix of faults. After all faults are
+//! repaired, every group must get exactly one owner in time and stay on it.
+use super::fault::Fault;
+use super::files::ConfigSkew;
+use super::fingerprint::Fingerprint;
+use super::machine::ScriptBehaviour;
+use super::network::SimWire;
+use super::random::Random;
+use super::setup::Setup;
+use super::world::{Violation, World};
+use latido_core::handicap::{Handicap, Handicaps};
+use latido_core::id::{GroupSet, NodeSet};
+use latido_core::io::Command;
+use latido_core::limits::VOTERS_MAX;
+use latido_core::{Rule, StopFailure};
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// Seeds that once failed, each with its cause. A change to the swarm changes what a seed does, so
-/// these bugs also need scenario tests.
-const FAILED_ONCE: &[u64] = &[
-    // The checker counted a node with a remembered failure as healthy.
-    134_156_318_712_438,
-    // A term was reused, because a clean shutdown discarded the saved state.
-    220_042_494_139_638,
-    // A group that was released after a failed stop left resources running.
-    220_073_021_817_802,
-    // A group was adopted under the other owner's term.
-    220_105_861_869_281,
-    // A group had two owners while a stop was hanging.
-    220_210_750_531_995,
-    // The checker ignored a stop that had begun while stops were hanging.
-    224_766_132_957_331,
-    // A deaf owner's engine was killed twice, the second time before any peer had heard it.
-    111_391_890_820_286,
-    // A crash loop filled the table of unproven incarnations.
-    114_344_815_091_381,
-];
-/// Failed seeds of the majority swarm.
-const FAILED_ONCE_MAJORITY: &[u64] = &[
-    // The simulator counted frames that a frozen owner read late as a lease renewal.
-    222_849_861_414_874,
-    // The checker mistook the retry of a blocked stop for a lost lease.
-    77,
-];
-/// Failed seeds of the swarm with different configurations.
-const FAILED_ONCE_FILES: &[u64] = &[
-    // A deaf owner restarted, and only knew its peer's incarnation from before a power cut.
-    61_687_714_844_361,
-    // The checker did not wait for a node in standby to return a group to one that had flapped.
-    129_126_070_385_498,
-];
-/// Failed seeds of the data swarm.
-const FAILED_ONCE_DATA: &[u64] = &[
-    // The owner with the better files yielded, because a move had been forced seconds before.
-    239_258_470_737_520,
-    // The checker treated diverged generations as ordered, because all files had arrived.
-    243_209_404_007_739,
-    246_006_854_257_481,
-    // The owner of the better files gave way just before the other owner would have heard it.
-    246_156_820_496_527,
-    // The checker overlooked a split whose losing side lost its power right after a write.
-    252_166_167_105_646,
-    // `--force` on a refused command made the owner of the better files give way.
-    253_762_047_809_891,
-    // An emptied and a reinstalled node trusted each other while the third had the files.
-    254_606_725_093_326,
-];
-/// Failed seeds of the swarm with images.
-const FAILED_ONCE_IMAGES: &[u64] = &[
-    // An image with every shared write was overruled: the simulator lacked the record's bound.
-    189_014_358_499_706,
-];
-/// Failed seeds of the harsh swarm.
-const FAILED_ONCE_HARSH: &[u64] = &[
-    // A voter that restarted during its blackout granted immediately.
-    10_395_626_280_119,
-    // The checker expected a lease to survive a restart, although the state could not be saved.
-    14_793_245_784_887,
-    // A grant was sent to its holder's successor before it was saved.
-    16_570_105_377_439,
-    // The simulator's gate did not close earlier when a lease became shorter.
-    25_713_929_350_738,
-    // The checker excused a paused clock only for the shorter of two leases.
-    26_893_221_386_464,
-    // The checker expected peers to declare a node dead before they knew its timeouts.
-    115_801_999_277_585,
-];
-/// Failed seeds of the witness swarm.
-const FAILED_ONCE_WITNESS: &[u64] = &[
-    // A voter that restarted with a longer lease began another blackout.
-    25_318_185_382_391,
-    // Terms were forgotten with the votes when the list of voters changed.
-    15_712_177_390_340,
-    // A voter that restarted twice mistook an unused entry of its saved state for a lost one.
-    14_898_985_502_392,
-    // A restarted voter did not pass its vote to the holder's successor, because it knew the holder
-    // only from its saved state.
-    15_958_938_491_530,
-    // The checker expected the second of two quick successors to keep a lease.
-    16_570_111_289_872,
-    // The checker ignored that a blackout lasts for the longest lease of any configuration.
-    25_713_933_243_794,
-];
-/// Failed seeds of the watchdog swarm.
-const FAILED_ONCE_WATCHDOG: &[u64] = &[
-    // The checker ignored that a watchdog is suspended along with its machine.
-    13_141_004_581_149,
-    14_603_933_426_165,
-    14_793_297_427_621,
-    // A term that could not be saved was reused after a restart.
-    16_570_109_363_303,
-    // A group started on votes that were older than the watchdog's timeout.
-    27_656_321_560_096,
-    // A group started although a peer reported that it could not stop it.
-    39_728_719_867_279,
-];
-/// Failed seeds of the order swarm.
-const FAILED_ONCE_ORDERS: &[u64] = &[
-    // The checker left no time for a move after a remembered failure had expired.
-    128_361_084_286_868,
-    // It compared the nodes' health between the end of the settle time and the next heartbeat.
-    128_725_499_046_856,
-];
+const SECOND: u64 = 1_000_000;
 
-fn variable(name: &str) -> Option<u64> {
-    std::env::var(name).ok().map(|text| text.parse().expect("a number"))
+/// The statistics of a run.
+#[derive(Clone, Debug, Default)]
+pub struct Summary {
+    /// Simulated time, in µs.
+    pub simulated: u64,
+    /// The number of inputs handled.
+    pub handled: u64,
+    /// How many times a node became the owner of a group.
+    pub moves: u64,
+    /// The longest time with two owners in µs: overall, and under good conditions.
+    pub longest_two: (u64, u64),
+    /// Faults by kind.
+    pub faults: BTreeMap<&'static str, u64>,
+    /// The hash of all outputs.
+    pub fingerprint: Fingerprint,
 }
 
-type Play = fn(u64) -> swarm::Summary;
-
-fn play(seed: u64) -> swarm::Summary {
-    let test = "fresh_seeds";
-    swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &swarm::setup(seed)))
+/// The kinds of faults that are enabled for a seed.
+struct FaultMix {
+    power: bool,
+    crash: bool,
+    freeze: bool,
+    cables: bool,
+    quality: bool,
+    carrier: bool,
+    ability: bool,
+    scripts: bool,
+    commands: bool,
+    /// Enables failures of running services, bad conditions and maintenance.
+    troubles: bool,
 }
 
-fn play_files(seed: u64) -> swarm::Summary {
-    let test = "files_seeds";
-    swarm::run_files(seed)
-        .unwrap_or_else(|violation| fail(&violation, seed, test, &swarm::setup_files(seed)))
-}
+impl FaultMix {
+    /// No faults.
+    const NONE: FaultMix = FaultMix {
+        power: false,
+        crash: false,
+        freeze: false,
+        cables: false,
+        quality: false,
+        carrier: false,
+        ability: false,
+        scripts: false,
+        commands: false,
+        troubles: false,
+    };
 
-fn play_majority(seed: u64) -> swarm::Summary {
-    let (test, setup) = ("majority_seeds", swarm::setup_majority(seed));
-    swarm::run_majority(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
-}
-
-fn play_harsh(seed: u64) -> swarm::Summary {
-    let (test, setup) = ("harsh_seeds", harsh::setup(seed));
-    harsh::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
-}
-
-fn play_watchdog(seed: u64) -> swarm::Summary {
-    let (test, setup) = ("watchdog_seeds", harsh::setup_watchdog(seed));
-    harsh::run_watchdog(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
-}
-
-fn play_witness(seed: u64) -> swarm::Summary {
-    let (test, setup) = ("witness_seeds", harsh::setup_witness(seed));
-    harsh::run_witness(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
-}
-
-fn play_relays(seed: u64) -> swarm::Summary {
-    let (test, setup) = ("relay_seeds", harsh::setup_relays(seed));
-    harsh::run_relays(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
-}
-
-fn play_fencing(seed: u64) -> swarm::Summary {
-    let (test, setup) = ("fencing_seeds", harsh::setup_fencing(seed));
-    harsh::run_fencing(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
-}
-
-fn play_data(seed: u64) -> swarm::Summary {
-    let (test, setup) = ("data_seeds", data_swarm::setup(seed));
-    data_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
-}
-
-fn play_images(seed: u64) -> swarm::Summary {
-    let (test, setup) = ("image_seeds", data_swarm::setup(seed));
-    data_swarm::run_images(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
-}
-
-fn play_orders(seed: u64) -> swarm::Summary {
-    let (test, setup) = ("order_seeds", order_swarm::setup(seed));
-    order_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
-}
-
-fn fail(violation: &Violation, seed: u64, test: &str, setup: &Setup) -> ! {
-    panic!(
-        "{violation}\nseed {seed}: {setup:?}\nreplay: LATIDO_SIM_SEED={seed} cargo test \
-         -p latido-sim {test} -- --nocapture"
-    )
-}
-
-#[test]
-fn seeds_that_failed_once() {
-    for seed in FAILED_ONCE {
-        play(*seed);
-    }
-    for seed in FAILED_ONCE_MAJORITY {
-        play_majority(*seed);
-    }
-    for seed in FAILED_ONCE_FILES {
-        play_files(*seed);
-    }
-    for seed in FAILED_ONCE_DATA {
-        play_data(*seed);
-    }
-    for seed in FAILED_ONCE_IMAGES {
-        play_images(*seed);
-    }
-    for seed in FAILED_ONCE_HARSH {
-        play_harsh(*seed);
-    }
-    for seed in FAILED_ONCE_WITNESS {
-        play_witness(*seed);
-    }
-    for seed in FAILED_ONCE_WATCHDOG {
-        play_watchdog(*seed);
-    }
-    for seed in FAILED_ONCE_ORDERS {
-        play_orders(*seed);
-    }
-}
-
-#[test]
-fn fresh_seeds() {
-    swarm(play);
-}
-
-#[test]
-fn files_seeds() {
-    swarm(play_files);
-}
-
-#[test]
-fn disk_seeds() {
-    swarm(|seed| {
-        latido_sim::disk_swarm::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"))
-    });
-}
-
-#[test]
-fn account_seeds() {
-    use latido_sim::account::{Pace, run};
-    swarm(|seed| run(seed, Pace::Mixed).unwrap_or_else(|why| panic!("{why}\nseed {seed}")));
-}
-
-#[test]
-fn cut_seeds() {
-    swarm(|seed| {
-        latido_sim::cut_swarm::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"))
-    });
-}
-
-#[test]
-fn majority_seeds() {
-    swarm(play_majority);
-}
-
-#[test]
-fn harsh_seeds() {
-    swarm(play_harsh);
-}
-
-#[test]
-fn watchdog_seeds() {
-    swarm(play_watchdog);
-}
-
-#[test]
-fn witness_seeds() {
-    swarm(play_witness);
-}
-
-#[test]
-fn relay_seeds() {
-    swarm(play_relays);
-}
-
-#[test]
-fn fencing_seeds() {
-    swarm(play_fencing);
-}
-
-#[test]
-fn data_seeds() {
-    swarm(play_data);
-}
-
-#[test]
-fn image_seeds() {
-    swarm(play_images);
-}
-
-#[test]
-fn order_seeds() {
-    swarm(play_orders);
-}
-
-#[test]
-fn groups_are_served_under_random_orders() {
-    (1..=40).for_each(|seed| drop(play_orders(seed)));
-}
-
-/// Prints one fingerprint per swarm, to compare before and after a refactoring.
-/// `LATIDO_SIM_SEEDS=…` sets the number of seeds (default 20).
-#[test]
-#[ignore = "for comparing two versions"]
-fn fingerprints() {
-    let swarms: [(&str, Play); 10] = [
-        ("pair", play),
-        ("files", play_files),
-        ("majority", play_majority),
-        ("harsh", play_harsh),
-        ("watchdog", play_watchdog),
-        ("witness", play_witness),
-        ("relays", play_relays),
-        ("fencing", play_fencing),
-        ("data", play_data),
-        ("orders", play_orders),
-    ];
-    for (name, play) in swarms {
-        let seeds = 0..variable("LATIDO_SIM_SEEDS").unwrap_or(20);
-        let all = seeds.map(|seed| play(seed).fingerprint).reduce(Fingerprint::and);
-        println!("{name}: {:?}", all.unwrap_or_default());
-    }
-}
-
-fn swarm(play: Play) {
-    if let Some(seed) = variable("LATIDO_SIM_SEED") {
-        println!("seed {seed}: {:#?}", play(seed));
-        return;
-    }
-    let clock = SystemTime::now().duration_since(UNIX_EPOCH).map_or(1, |now| now.as_nanos());
-    let first = u64::try_from(clock & 0xffff_ffff_ffff).expect("masked");
-    let span = Duration::from_secs(variable("LATIDO_SIM_SECONDS").unwrap_or(30));
-    println!("seeds from {first}, for {span:?}");
-    let begun = Instant::now();
-    let mut all = swarm::Summary::default();
-    let mut seeds = 0_u64;
-    while begun.elapsed() < span {
-        let one = play(first + seeds);
-        seeds += 1;
-        all.simulated += one.simulated;
-        all.handled += one.handled;
-        all.moves += one.moves;
-        all.longest_two.0 = all.longest_two.0.max(one.longest_two.0);
-        all.longest_two.1 = all.longest_two.1.max(one.longest_two.1);
-        for (kind, count) in one.faults {
-            *all.faults.entry(kind).or_default() += count;
+    fn draw(random: &mut Random, slow: bool) -> FaultMix {
+        let mut half = || random.chance(500_000);
+        FaultMix {
+            power: half(),
+            crash: half(),
+            freeze: half(),
+            cables: half(),
+            quality: half(),
+            carrier: half(),
+            ability: half(),
+            // Failed starts are remembered for minutes, too slow to simulate with fast heartbeats.
+            scripts: half() && slow,
+            commands: half(),
+            troubles: false,
         }
     }
-    let hours = all.simulated / 3_600_000_000;
-    println!("{seeds} seeds, {hours} simulated hours, 0 violations: {all:#?}");
-    assert!(seeds > 0 && all.moves > 0, "the swarm did nothing");
+}
+
+/// The settings for `seed`.
+pub fn setup(seed: u64) -> Setup {
+    let mut random = Random::new(seed ^ 0x5eed);
+    let interval = [10_000, 20_000, 50_000, 100_000][random.index(4)];
+    let dead = interval * random.between(4, 12);
+    Setup {
+        cables: Default::default(),
+        seed,
+        nodes: 2,
+        clones: 0,
+        witnesses: 0,
+        links: 1 + random.index(3),
+        last_link_every: 1,
+        groups: 1 + random.index(3),
+        interval,
+        warn: interval * 2,
+        dead,
+        initial_dead: dead * random.between(1, 6),
+        failback_delay: dead * random.between(1, 5),
+        failback: random.chance(500_000),
+        stop_failure: if random.chance(500_000) {
+            StopFailure::Release
+        } else {
+            StopFailure::Block
+        },
+        fence_delay: 0,
+        relays: false,
+        watchdog: None,
+        reset_takes: None,
+        rule: Rule::AssumeDead,
+        stop_budget: 200_000,
+        longer_stops: 0,
+        failure_timeout: 12 * dead,
+        health: health(seed),
+        stretch: 1,
+        blackout: 0,
+        drift: (0..2).map(|_| random.between(0, 20_000).cast_signed() - 10_000).collect(),
+        latency: random.between(1, 300),
+        settle: None,
+        files: ConfigSkew::default(),
+    }
+}
+
+/// The settings of three to five nodes under `majority` for `seed`.
+pub fn setup_majority(seed: u64) -> Setup {
+    let mut random = Random::new(seed ^ 0x70b0);
+    let pair = setup(seed);
+    let nodes = [3, 3, 4, 5][random.index(4)];
+    let latency = random.between(1, 300);
+    // The longest stop, plus margins for clock drift and wake-up latency.
+    let stop_budget = 2 * pair.dead * 51 / 50 + 2 * latency + 100;
+    let lease = (pair.dead + 2 * pair.interval + stop_budget) * 98 / 96;
+    Setup {
+        nodes,
+        links: 1 + random.index(2),
+        groups: 1 + random.index(2),
+        rule: Rule::Majority,
+        stop_budget,
+        blackout: if random.chance(800_000) { 0 } else { 2 * lease },
+        drift: (0..nodes).map(|_| drift(&mut random)).collect(),
+        latency,
+        ..pair
+    }
+}
+
+/// The nodes that report health: all in half of the runs, otherwise one or none.
+pub(super) fn health(seed: u64) -> NodeSet {
+    NodeSet::first([0, 1, VOTERS_MAX, VOTERS_MAX][Random::new(seed ^ 0x4ea1).index(4)])
+}
+
+/// A clock drift of up to ±1 %. Half of the clocks are at the limit.
+pub(super) fn drift(random: &mut Random) -> i64 {
+    match random.below(4) {
+        0 => 10_000,
+        1 => -10_000,
+        _ => random.between(0, 20_000).cast_signed() - 10_000,
+    }
+}
+
+/// Runs the simulation for one seed, with a pair under `assume-dead`.
+///
+/// # Errors
+/// The first [`Violation`]. A panic in the core counts as one.
+pub fn run(seed: u64) -> Result<Summary, Violation> {
+    run_with(setup(seed), |world| play(world, seed))
+}
+
+/// Runs the simulation for one seed, with three to five nodes under `majority`.
+///
+/// # Errors
+/// The first [`Violation`]. A panic in the core counts as one.
+pub fn run_majority(seed: u64) -> Result<Summary, Violation> {
+    run_with(setup_majority(seed), |world| play(world, seed))
+}
+
+/// The settings of a pair with two different files for `seed`.
+pub fn setup_files(seed: u64) -> Setup {
+    let mut random = Random::new(seed ^ 0xf11e);
+    let mut third = || random.chance(333_000);
+    let files = ConfigSkew {
+        faster: if third() { 4 } else { 0 },
+        lacks: third(),
+        renamed: third(),
+        more: third(),
+        reversed: third(),
+        voters: third(),
+    };
+    Setup { files, ..setup(seed) }
+}
+
+/// Runs the simulation for one seed, with a pair under `assume-dead` whose configurations differ.
+///
+/// # Errors
+/// The first [`Violation`]. A panic in the core counts as one.
+pub fn run_files(seed: u64) -> Result<Summary, Violation> {
+    run_with(setup_files(seed), |world| play(world, seed))
+}
+
+/// Runs `play` in a new world, and turns a panic into a violation.
+pub(super) fn run_with(
+    setup: Setup,
+    play: impl Fn(&mut World) -> Result<(), Violation>,
+) -> Result<Summary, Violation> {
+    let mut world = World::new(setup);
+    match catch_unwind(AssertUnwindSafe(|| play(&mut world))) {
+        Ok(Ok(())) => Ok(Summary {
+            simulated: world.now,
+            handled: world.handled,
+            moves: world.moves,
+            longest_two: world.longest_two(),
+            faults: world.faults,
+            fingerprint: world.fingerprint,
+        }),
+        Ok(Err(violation)) => Err(violation),
+        Err(payload) => {
+            let text = payload.downcast_ref::<String>().map(String::as_str);
+            let text = text.or(payload.downcast_ref::<&str>().copied()).unwrap_or_default();
+            Err(Violation { what: format!("panicked: {text}"), trace: world.story() })
+        }
+    }
+}
+
+fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
+    let mut random = Random::new(seed ^ 0xfa17);
+    let mut mix = FaultMix::draw(&mut random, world.setup.interval >= 100_000);
+    for node in 0..world.setup.nodes {
+        for group in 0..world.setup.groups {
+            let dead = world.setup.dead;
+            let service = world.service(node, group);
+            service.start_takes = random.between(100, dead);
+            service.stop_takes = random.between(100, dead);
+            service.limit = 2 * dead;
+        }
+        world.plan(random.between(0, world.setup.dead), Fault::PowerOn(node));
+    }
+    let majority = world.setup.rule == Rule::Majority;
+    let unit = unit(&world.setup);
+    let fault_period = unit * random.between(20, 60);
+    for _ in 0..random.between(2, if majority { 60 } else { 25 }) {
+        plan_one(world, &mut random, &mix, fault_period);
+    }
+    if !majority {
+        plan_one_way_failure(world, &mut Random::new(seed ^ 0xdeaf), fault_period);
+    }
+    let mut troubles = Random::new(seed ^ 0x7206_b1e5);
+    if troubles.chance(500_000) {
+        mix.troubles = true;
+        for _ in 0..troubles.between(1, 6) {
+            let at = troubles.between(0, fault_period);
+            plan_trouble(world, &mut troubles, at);
+        }
+    }
+    world.run_until(fault_period + 4 * unit)?;
+    world.apply(Fault::RepairAll);
+    for node in 0..world.setup.nodes {
+        // Like an administrator, clear standby and remembered failures after the faults.
+        let groups = GroupSet::first(world.setup.groups);
+        if mix.commands || mix.scripts {
+            let at = world.now
+                + world.setup.initial_dead
+                + u64::try_from(4 + node).expect("nodes are few") * unit;
+            world.plan(at, Fault::Command(node, Command::Failback(groups)));
+        }
+    }
+    let settle = settle_bound(&world.setup, &mix);
+    run_past_damping(world, settle)?;
+    check_settled(world)?;
+    let moves = world.moves;
+    // Long enough for a failback whose delay was doubled six times.
+    let failback = if world.setup.failback { 64 * world.setup.failback_delay * 51 / 50 } else { 0 };
+    let watch = 2 * (settle_bound(&world.setup, &FaultMix { scripts: false, ..mix }) + failback);
+    world.run_until(world.now + watch)?;
+    check_settled(world)?;
+    if world.moves != moves {
+        return Err(world.violation("a group moved in steady conditions".to_owned()));
+    }
+    Ok(())
+}
+
+/// Runs for `span`, and then until no failback is delayed by flap damping.
+fn run_past_damping(world: &mut World, span: u64) -> Result<(), Violation> {
+    let mut end = world.now + span;
+    // The wait is doubled six times at most (docs/placement.md).
+    let limit = end + 64 * world.setup.failback_delay.max(2 * SECOND) * 51 / 50;
+    while world.now < end {
+        let groups =
+            (0..world.setup.nodes).filter_map(|it| world.status(it)).flat_map(|it| it.groups);
+        // A failure that outlasts the limit stays until it is cleared, and so does the wait.
+        let may_end = |it: &Handicaps| world.now <= limit || !it.has(Handicap::Failed);
+        let handicaps = groups.flat_map(|it| it.health.nodes).map(|it| it.handicaps);
+        if handicaps.filter(may_end).any(|it| it.has(Handicap::Flapping)) {
+            if world.now > limit {
+                return Err(world.violation("a healthy node still counts as flapping".to_owned()));
+            }
+            end = end.max(world.now + SECOND + settle_bound(&world.setup, &FaultMix::NONE));
+        }
+        world.run_until(end.min(world.now + SECOND))?;
+    }
+    Ok(())
+}
+
+/// The time allowed, after all repairs, until every group has one owner.
+fn settle_bound(setup: &Setup, mix: &FaultMix) -> u64 {
+    // Restart, reconnect, wait for a competing claim to expire, back off, stop and start.
+    let claim_timeout = setup.dead + 2 * setup.interval;
+    let mut moves = setup.initial_dead + 6 * claim_timeout + 6 * 2 * setup.dead;
+    if setup.rule == Rule::Majority {
+        // Allow for a blackout, and for claims that expire twice before one gets a majority.
+        moves += setup.blackout.max(setup.lease()) + 8 * setup.lease();
+        if setup.stretch > 1 {
+            moves += 3 * setup.longest_lease();
+        }
+    }
+    // A group may fail back once for each node that returns.
+    let failback = if setup.failback { setup.nodes as u64 * setup.failback_delay } else { 0 };
+    // Allow for the retry delay of a failed start or a blocked stop.
+    let failed = if mix.scripts { 310 * SECOND } else { 0 };
+    // A group returns to a node only after its failure there has expired.
+    let troubles = if mix.troubles { 2 * setup.failure_timeout } else { 0 };
+    (moves + failback + failed + troubles) * 51 / 50
+}
+
+/// Checks that, after all repairs, every group gets exactly one owner in time.
+pub(super) fn settle(world: &mut World) -> Result<(), Violation> {
+    let bound = world.now + settle_bound(&world.setup, &FaultMix::NONE);
+    let step = world.setup.lease();
+    while world.now < bound {
+        let settled = (0..world.setup.groups).all(|group| world.settled(group));
+        if settled {
+            return Ok(());
+        }
+        world.run_until(world.now + step)?;
+    }
+    check_settled(world)
+}
+
+fn check_settled(world: &World) -> Result<(), Violation> {
+    for group in 0..world.setup.groups {
+        if !world.settled(group) {
+            let serving = world.serving(group);
+            return Err(world.violation(format!("g{group} is not settled: served by {serving:?}")));
+        }
+    }
+    Ok(())
+}
+
+/// The time scale for the duration of faults.
+fn unit(setup: &Setup) -> u64 {
+    match setup.rule {
+        Rule::AssumeDead | Rule::Fencing => setup.dead,
+        Rule::Majority => setup.lease(),
+    }
+}
+
+/// Cuts all traffic towards one node, and restarts that node repeatedly meanwhile.
+fn plan_one_way_failure(world: &mut World, random: &mut Random, fault_period: u64) {
+    if random.chance(600_000) {
+        return;
+    }
+    let (links, dead) = (world.setup.links, world.setup.dead);
+    let to = random.index(2);
+    let mut at = random.between(0, fault_period / 2);
+    let end = at + random.between(dead, 20 * dead);
+    for link in 0..links {
+        world.plan(at, Fault::Cut { link, from: 1 - to, to, cut: true });
+        world.plan(end, Fault::Cut { link, from: 1 - to, to, cut: false });
+    }
+    while at < end {
+        at += random.between(100, 4 * dead);
+        let back = at + random.between(100, dead / 2);
+        if random.chance(900_000) {
+            world.plan(at, Fault::Kill(to));
+            world.plan(back, Fault::Revive(to));
+        } else {
+            world.plan(at, Fault::PowerOff(to));
+            world.plan(back + random.between(0, 8 * dead), Fault::PowerOn(to));
+        }
+        at = back;
+    }
+}
+
+/// Plans a period of service crashes, failed checks, a bad condition or maintenance, on one node or
+/// on all.
+pub(super) fn plan_trouble(world: &mut World, random: &mut Random, at: u64) {
+    let (nodes, dead) = (world.setup.nodes, world.setup.dead);
+    let (node, group) = (random.index(nodes), random.index(world.setup.groups));
+    let end = at + random.between(dead, 3 * world.setup.failure_timeout);
+    let kind = random.below(4);
+    let chosen = if random.chance(300_000) { 0..nodes } else { node..node + 1 };
+    for node in chosen {
+        let [begins, ends] = match kind {
+            1 if world.reports_health(node) => [true, false].map(|on| Fault::Mute(node, group, on)),
+            0 | 1 => [true, false].map(|breaks| Fault::Breaks(node, group, breaks)),
+            2 => [false, true].map(|suits| Fault::Suits(node, group, suits)),
+            _ => [true, false].map(|on| Fault::Maintain(node, on)),
+        };
+        world.plan(at, begins);
+        world.plan(end, ends);
+    }
+}
+
+/// Schedules a partition of the nodes into two sides, in one direction or both.
+fn plan_partition(world: &mut World, random: &mut Random, at: u64, span: u64) {
+    let nodes = world.setup.nodes;
+    let sides = random.below(1 << nodes);
+    let side = |node: usize| sides >> node & 1;
+    let both = random.chance(600_000);
+    for (from, to) in (0..nodes).flat_map(|from| (0..nodes).map(move |to| (from, to))) {
+        if side(from) != side(to) && (both || side(from) == 1) {
+            for link in 0..world.setup.links {
+                world.plan(at, Fault::Cut { link, from, to, cut: true });
+                world.plan(at + span, Fault::Cut { link, from, to, cut: false });
+            }
+        }
+    }
+}
+
+/// Schedules a period of poor quality on a link.
+fn plan_quality(world: &mut World, random: &mut Random, [at, span]: [u64; 2], link: usize) {
+    let dead = world.setup.dead;
+    let bad = SimWire {
+        delay: random.between(50, dead / 8),
+        jitter: random.between(0, dead / 8),
+        loss: random.between(0, 300_000),
+        doubled: random.between(0, 300_000),
+        bursts: random.between(0, 20_000),
+        burst: random.between(0, dead),
+        ..SimWire::GOOD
+    };
+    world.plan(at, Fault::Quality(link, bad));
+    world.plan(at + span, Fault::Quality(link, SimWire::GOOD));
+}
+
+fn plan_one(world: &mut World, random: &mut Random, mix: &FaultMix, fault_period: u64) {
+    let at = random.between(0, fault_period);
+    let dead = world.setup.dead;
+    let majority = world.setup.rule == Rule::Majority;
+    let span = random.between(dead / 20, 4 * unit(&world.setup));
+    let node = random.index(world.setup.nodes);
+    // A pair draws no number here, which keeps its recorded seeds reproducible.
+    let step = if majority { 1 + random.index(world.setup.nodes - 1) } else { 1 };
+    let other = (node + step) % world.setup.nodes;
+    let group = random.index(world.setup.groups);
+    let link = random.index(world.setup.links);
+    let pair = |world: &mut World, begin: Fault, end: Fault| {
+        world.plan(at, begin);
+        world.plan(at + span, end);
+    };
+    match random.below(9) {
+        0 if mix.power => pair(world, Fault::PowerOff(node), Fault::PowerOn(node)),
+        1 if mix.crash => {
+            pair(world, Fault::Kill(node), Fault::Revive(node));
+            if majority && random.chance(300_000) {
+                world.plan(at + 1, Fault::Forget(node));
+            }
+        }
+        2 if mix.freeze => pair(world, Fault::Freeze(node), Fault::Thaw(node)),
+        3 if mix.cables && majority && random.chance(600_000) => {
+            plan_partition(world, random, at, span);
+        }
+        3 if mix.cables => plan_cuts(world, random, [at, span], [node, other], link),
+        4 if mix.quality => plan_quality(world, random, [at, span], link),
+        5 if mix.carrier => {
+            pair(world, Fault::Carrier(node, link, false), Fault::Carrier(node, link, true));
+        }
+        6 if mix.ability => {
+            pair(world, Fault::Able(node, group, false), Fault::Able(node, group, true));
+            // If both nodes recover together, each still believes that the other cannot serve.
+            if random.chance(500_000) {
+                pair(world, Fault::Able(other, group, false), Fault::Able(other, group, true));
+                world.plan(at, Fault::Command(node, Command::Shutdown));
+                world.plan(at + span / 2, Fault::Revive(node));
+            }
+        }
+        7 if mix.scripts => {
+            let behaviour = if random.chance(500_000) {
+                ScriptBehaviour::Fails
+            } else {
+                ScriptBehaviour::Hangs
+            };
+            if random.chance(500_000) {
+                pair(
+                    world,
+                    Fault::Starts(node, group, behaviour),
+                    Fault::Starts(node, group, ScriptBehaviour::Works),
+                );
+            } else {
+                let works = Fault::Stops(node, group, ScriptBehaviour::Works);
+                pair(world, Fault::Stops(node, group, behaviour), works);
+            }
+        }
+        8 if mix.commands => {
+            let groups = GroupSet::EMPTY.with(Setup::group(group));
+            let command = [
+                Command::Standby,
+                Command::HandOver(groups),
+                Command::Takeover(groups),
+                Command::Failback(groups),
+                Command::Shutdown,
+            ][random.index(5)];
+            world.plan(at, Fault::Command(node, command));
+            if command == Command::Shutdown {
+                world.plan(at + span + 4 * dead, Fault::Revive(node));
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Cuts one or all links between two nodes, in one or both directions.
+fn plan_cuts(
+    world: &mut World,
+    random: &mut Random,
+    [at, span]: [u64; 2],
+    [node, other]: [usize; 2],
+    link: usize,
+) {
+    let links = if random.chance(300_000) { link..link + 1 } else { 0..world.setup.links };
+    let both = random.chance(600_000);
+    for link in links {
+        for (from, to) in [(node, other), (other, node)] {
+            if both || from == node {
+                world.plan(at, Fault::Cut { link, from, to, cut: true });
+                world.plan(at + span, Fault::Cut { link, from, to, cut: false });
+            }
+        }
+    }
 }

@@ -29,7 +29,7 @@ const FILE_LINES_MAX: usize = 600;
 const FUNCTION_LINES_MAX: usize = 80;
 
 /// The directories in which `unsafe` is allowed.
-const UNSAFE_ALLOWED: [&str; 3] = ["src/platform/", "src/lab/", "src/testing/"];
+const UNSAFE_ALLOWED: [&str; 3] = ["src/base/platform/", "src/tools/lab/", "tests/support/"];
 /// Module names that are forbidden because they do not describe the contents.
 const EMPTY_NAMES: [&str; 5] = ["util", "utils", "common", "helper", "helpers"];
 

@@ -11,7 +11,7 @@ const SEARCHES: [&str; 7] =
 
 /// All English catalogues in one text.
 fn catalogue() -> String {
-    let files = fs::read_dir(repository("src/messages/en")).expect("the catalogues");
+    let files = fs::read_dir(repository("src/base/messages/en")).expect("the catalogues");
     files.map(|file| fs::read_to_string(file.expect("listed").path()).expect("text")).collect()
 }
 
@@ -74,5 +74,5 @@ fn every_message_is_used() {
     let entries = catalogue.lines().filter(|line| line.starts_with(char::is_alphabetic));
     let ids = entries.filter_map(|line| line.split(' ').next());
     let unused: Vec<&str> = ids.filter(|id| !used.contains(*id)).collect();
-    assert!(unused.is_empty(), "remove these from src/messages/en and es: {unused:?}");
+    assert!(unused.is_empty(), "remove these from src/base/messages/en and es: {unused:?}");
 }

@@ -18,7 +18,7 @@ const CORE: &[&[&str]] = &[
     &["cluster", "provision"],
 ];
 
-/// The same for `src/engine`.
+/// The same for `src/daemon/engine`.
 const ENGINE: &[&[&str]] = &[
     &["supervisor"],
     &["state"],
@@ -41,7 +41,7 @@ fn level(levels: &[&[&str]], module: &str) -> Option<usize> {
 fn check(source: &Source) -> Complaints {
     let mut complaints = Complaints::new();
     let within = |(folder, levels)| Some((source.path.strip_prefix(folder)?, levels));
-    let crates = [("src/core/", CORE), ("src/engine/", ENGINE)];
+    let crates = [("src/core/", CORE), ("src/daemon/engine/", ENGINE)];
     let Some((path, levels)) = crates.into_iter().find_map(within) else { return complaints };
     let own = path.split(['/', '.']).next().unwrap_or_default();
     if ["lib", "examples"].contains(&own) || source.is_test(0) {
@@ -104,10 +104,10 @@ fn names_of_kinds(source: &Source) -> Complaints {
 #[test]
 fn the_engine_names_no_kind_of_resource() {
     let sources = read_sources(&repository(""));
-    let engine = sources.iter().filter(|source| source.path.starts_with("src/engine/"));
+    let engine = sources.iter().filter(|source| source.path.starts_with("src/daemon/engine/"));
     let complaints: Complaints = engine.flat_map(names_of_kinds).collect();
     assert!(complaints.is_empty(), "{complaints:#?}");
-    let found = |text| names_of_kinds(&Source::new("src/engine/a.rs", text)).len();
+    let found = |text| names_of_kinds(&Source::new("src/daemon/engine/a.rs", text)).len();
     assert_eq!(["a.is_ipvs()", "a::VolumeState", "Order::Balance"].map(found), [1, 1, 0]);
 }
 
@@ -129,7 +129,7 @@ fn upward_and_sideways_imports_are_found() {
         assert_eq!(found("quorum/lease.rs", bad), 1, "{bad}");
     }
     assert_eq!(found("io/mod.rs", "use crate::peers::A;"), 1);
-    let in_engine = |text| check(&Source::new("src/engine/store/a.rs", text)).len();
+    let in_engine = |text| check(&Source::new("src/daemon/engine/store/a.rs", text)).len();
     assert_eq!(["use crate::state::A;", "use crate::control::A;"].map(in_engine), [0, 1]);
     assert_eq!(found("unlisted/mod.rs", "fn a() {}"), 1);
 }

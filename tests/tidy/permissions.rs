@@ -4,7 +4,8 @@ use super::{Complaints, read_sources};
 use latido_testing::repository;
 
 /// The paths whose code starts only Latido itself, or runs only in tests and in `latido demo`.
-const EXEMPT: [&str; 3] = ["src/engine/supervisor/mod.rs", "src/lab/", "src/testing/"];
+const EXEMPT: [&str; 3] =
+    ["src/daemon/engine/supervisor/mod.rs", "src/tools/lab/", "tests/support/"];
 
 /// Reports a file that creates and starts a `Command` but never calls `admit`.
 fn check_starts(source: &Source, complaints: &mut Complaints) {

@@ -92,7 +92,7 @@ fn nothing_is_left_over() {
 
 #[test]
 fn modules_have_names_that_say_something() {
-    assert_found("src/node/link/util.rs", "", &[(1, "`util`")]);
+    assert_found("src/daemon/node/link/util.rs", "", &[(1, "`util`")]);
     assert_found("src/helpers/mod.rs", "", &[(1, "`helpers`")]);
     assert_found("src/a.rs", "\npub mod common;", &[(2, "`common`")]);
     assert_found("src/a.rs", "mod util { }", &[(1, "`util`")]);
@@ -104,18 +104,18 @@ fn unsafe_is_rare_and_explained() {
     let block = "fn f() {\n    unsafe { g() }\n}";
     let safety = "// SAFETY: g wants nothing.";
     let explained = format!("fn f() {{\n    {safety}\n    unsafe {{ g() }}\n}}");
-    assert_found("src/node/link/udp.rs", &explained, &[(3, "unsafe outside")]);
+    assert_found("src/daemon/node/link/udp.rs", &explained, &[(3, "unsafe outside")]);
     assert_found("src/core/a.rs", &explained, &[(3, "unsafe outside")]);
-    assert_found("src/platform/sys.rs", &explained, &[]);
-    assert_found("src/platform/sys.rs", block, &[(2, "SAFETY")]);
+    assert_found("src/base/platform/sys.rs", &explained, &[]);
+    assert_found("src/base/platform/sys.rs", block, &[(2, "SAFETY")]);
     let far = format!("{safety}\nfn e() {{}}\n{block}");
-    assert_found("src/lab/lib.rs", &far, &[(4, "SAFETY")]);
+    assert_found("src/tools/lab/lib.rs", &far, &[(4, "SAFETY")]);
     let statement = format!("fn f() {{\n    {safety}\n    let a =\n        unsafe {{ g() }};\n}}");
-    assert_found("src/lab/lib.rs", &statement, &[]);
+    assert_found("src/tools/lab/lib.rs", &statement, &[]);
     let function = "/// # Safety\n/// Once only.\n#[allow(unsafe_code)]\npub unsafe fn f() {}";
-    assert_found("src/platform/sys.rs", function, &[]);
+    assert_found("src/base/platform/sys.rs", function, &[]);
     assert_found(
-        "src/node/link/a.rs",
+        "src/daemon/node/link/a.rs",
         "#![deny(unsafe_code)] type F = unsafe extern \"C\" fn();",
         &[],
     );
@@ -128,7 +128,7 @@ fn a_test_that_needs_root_does_not_pass_without() {
     let ok = "fn t() -> Result<()> { if geteuid().as_raw() != 0 { return Ok(()); } f() }";
     assert_found("tests/pair.rs", ok, &[(1, "tested nothing")]);
     let within = format!("#[cfg(test)]\nmod tests {{\n{silent}\n}}");
-    assert_found("src/lab/lib.rs", &within, &[(6, "tested nothing")]);
+    assert_found("src/tools/lab/lib.rs", &within, &[(6, "tested nothing")]);
     let good = [
         "fn t() { assert!(is_root(), \"run me as root\"); g(); }",
         "fn t() { if !is_root() { panic!(\"run me as root\") } }",
@@ -138,7 +138,7 @@ fn a_test_that_needs_root_does_not_pass_without() {
     for text in good {
         assert_found("tests/pair.rs", text, &[]);
     }
-    assert_found("src/lab/lib.rs", &silent.replace("#[test]", ""), &[]);
+    assert_found("src/tools/lab/lib.rs", &silent.replace("#[test]", ""), &[]);
 }
 
 #[test]

@@ -7,10 +7,10 @@ const CRATES: [&str; 7] =
     ["balance", "containers", "driver", "engine", "node", "resource", "storage"];
 /// These run in processes of their own.
 const OTHER_PROCESSES: [&str; 4] = [
-    "src/engine/supervisor/",
-    "src/resource/mount.rs",
-    "src/storage/drbd/release.rs",
-    "src/storage/volume/keeper.rs",
+    "src/daemon/engine/supervisor/",
+    "src/daemon/resource/mount.rs",
+    "src/kinds/storage/drbd/release.rs",
+    "src/kinds/storage/volume/keeper.rs",
 ];
 
 #[test]
@@ -24,7 +24,7 @@ fn every_thread_of_the_engine_is_in_the_table() {
             let starts = |text: &str| rest(&source.code, at, text.len()) == text;
             listed += usize::from(starts("threads::"));
             if ["thread::start", "thread::spawn", "thread::Builder"].into_iter().any(starts) {
-                source.complain(&mut complaints, at, "add a row to src/platform/threads.rs");
+                source.complain(&mut complaints, at, "add a row to src/base/platform/threads.rs");
             }
         }
     }

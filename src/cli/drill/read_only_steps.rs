@@ -1,6 +1,6 @@
 //! Read-only drill steps.
 use super::{Drill, DrillOutcome};
-use crate::linktest::diagnose_links;
+use crate::cli::linktest::diagnose_links;
 use latido_api::placement::NodeRank;
 use latido_api::report::{NodeReport, Report};
 use latido_api::span;

@@ -43,7 +43,7 @@ fn each_mon_keyword_is_used_or_reported() {
     // All code that reads a plan, except the parser's own keyword table.
     let users = std::process::Command::new("grep")
         .args(["-rh", "--include=*.rs", "--exclude=keywords.rs", "--exclude=mon_cf.rs", ""])
-        .args([repository("src/mon"), repository("src/config/monitor")])
+        .args([repository("src/companions/mon"), repository("src/base/config/monitor")])
         .output();
     let users = String::from_utf8(users.expect("grep runs").stdout).expect("text");
     let directory = Directory::new();

@@ -9,7 +9,7 @@ import { launch, obstacles, path as beside } from './browser.mjs';
 
 const [pages, pictures] = process.argv.slice(2);
 const SIZES = { phone: [390, 844], desk: [1000, 760], wall: [1920, 1080] };
-// As the daemon sends them: src/web/routes.rs.
+// As the daemon sends them: src/companions/web/routes.rs.
 const POLICY =
   "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; " +
   "img-src 'self' data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";

@@ -1,4 +1,4 @@
-//! Random days of a pair that has only a LAN and its router, with the faults of `src/sim/site`.
+//! Random days of a pair that has only a LAN and its router, with the faults of `tests/sim/site`.
 //!
 //! `LATIDO_DAY` is the seed, and `LATIDO_DAYS` the number of days.
 use latido_sim::random::Random;

@@ -1,0 +1,59 @@
+### Check results: src/companions/checks.
+
+answer-timeout = no response within { $time }
+answer-refused = connection refused: nothing is listening on that port
+answer-reset = connection reset
+answer-cut-short = connection closed in mid-response
+answer-hung-up = connection closed without a response
+answer-came = responding
+answer-connected = accepting connections
+answer-no-thread = cannot start a thread: { $error }
+answer-no-random = cannot get a random number: { $error }
+answer-lookups-hang = lookup of { $host } skipped: no name server is responding
+answer-lookup-timeout = cannot resolve { $host }: timed out
+answer-lookup-failed = cannot resolve { $host }: { $error }
+answer-no-address = { $host } has no address
+answer-dns-bad-answer-key = `answer` is not an address
+answer-dns-bad-name = `{ $name }` is not a valid name
+answer-dns-empty = { $name } exists but has no address
+answer-dns-addresses = { $name } resolves to { $addresses }
+answer-dns-nxdomain = { $name } does not exist (NXDOMAIN)
+answer-dns-servfail = cannot resolve { $name } (SERVFAIL)
+answer-dns-refused = query for { $name } refused (REFUSED)
+answer-dns-error = DNS error { $code }
+answer-not-wanted = { $said }, expected { $wanted }
+answer-echo-not-sent = cannot send an echo request: { $error }; requires root or CAP_NET_RAW
+answer-wrong-greeting = expected `{ $wanted }`, got: { $said }
+answer-endless = response too long: { $said }
+answer-smtp-greeting-waits = { $why }: the greeting begins with `220-` and never completes; if that is
+    Postfix's postscreen, add this node to `mynetworks`, or raise `timeout`
+answer-not-ssh = not an SSH server: { $said }
+answer-no-ssh-version = too many lines without an SSH version
+answer-page-contains = { $said }, contains `{ $part }`
+answer-page-lacks = { $said }, but the page does not contain `{ $part }`
+answer-page-redirects = { $said }: redirects to another page
+answer-matches = { $said }, matches `{ $pattern }`
+answer-page-no-match = { $said }, but the page does not match `{ $pattern }`
+answer-no-match = { $said }: does not match `{ $pattern }`
+answer-bad-option = invalid `{ $key }` in this check: { $why }
+answer-redirect-loop = { $said }: more than { $count } redirects
+answer-redirect-invalid = { $said }: cannot follow the redirect to `{ $location }`
+answer-endless-header = response header too long
+answer-not-http = not a web server: { $said }
+answer-no-curl = this check requires `curl`: run `apt install curl`
+answer-tls-failed = TLS handshake failed: { $why }; if that port does use TLS, but with old ciphers or
+    certificates, install `curl`
+answer-tls-untrusted = the certificate is not trusted; install its CA on this node, or set `verify = false`
+answer-tls-wrong-name = the certificate is not valid for { $host }; set `host` to a name in its subjectAltName
+answer-tls-no-authorities = no CA certificates found: run `apt install ca-certificates`
+answer-ntp-refuses = request refused: { $code }
+answer-ntp-no-time = server not synchronised
+answer-ntp-time = synchronised (stratum { $stratum })
+answer-no-program = no program specified
+answer-cannot-run = cannot run { $program }: { $error }
+answer-cannot-run-as = cannot run { $program } as { $user }: { $error }
+answer-exit = exit code { $code }
+answer-exit-warning = exit code 1: warning, treated as success
+answer-with-exit = { $said } ({ $exit })
+answer-warning = { $answer }
+answer-killed = killed by signal { $signal }

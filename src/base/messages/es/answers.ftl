@@ -1,0 +1,59 @@
+### Las respuestas de las comprobaciones: src/companions/checks.
+
+answer-timeout = sin respuesta en { $time }
+answer-refused = conexión rechazada: nada escucha en ese puerto
+answer-reset = conexión restablecida por el servidor
+answer-cut-short = conexión cerrada a mitad de la respuesta
+answer-hung-up = conexión cerrada sin respuesta
+answer-came = responde
+answer-connected = acepta conexiones
+answer-no-thread = no se puede iniciar un hilo: { $error }
+answer-no-random = no se puede obtener un número aleatorio: { $error }
+answer-lookups-hang = se omite la resolución de { $host }: no responde ningún servidor de nombres
+answer-lookup-timeout = no se puede resolver { $host }: tiempo de espera agotado
+answer-lookup-failed = no se puede resolver { $host }: { $error }
+answer-no-address = { $host } no tiene dirección
+answer-dns-bad-answer-key = `answer` no es una dirección
+answer-dns-bad-name = `{ $name }` no es un nombre válido
+answer-dns-empty = { $name } existe, pero no tiene dirección
+answer-dns-addresses = { $name } se resuelve a { $addresses }
+answer-dns-nxdomain = { $name } no existe (NXDOMAIN)
+answer-dns-servfail = no puede resolver { $name } (SERVFAIL)
+answer-dns-refused = consulta de { $name } rechazada (REFUSED)
+answer-dns-error = error DNS { $code }
+answer-not-wanted = { $said }, se esperaba { $wanted }
+answer-echo-not-sent = no se puede enviar una petición de eco: { $error }; hace falta root, o CAP_NET_RAW
+answer-wrong-greeting = se esperaba `{ $wanted }`, se recibió: { $said }
+answer-endless = respuesta demasiado larga: { $said }
+answer-smtp-greeting-waits = { $why }: su saludo empieza por `220-` y no termina; si es el postscreen de
+    Postfix, añada este nodo a `mynetworks`, o aumente `timeout`
+answer-not-ssh = no es un servidor SSH: { $said }
+answer-no-ssh-version = envía muchas líneas, y ninguna versión de SSH
+answer-page-contains = { $said }, con `{ $part }`
+answer-page-lacks = { $said }, pero la página no contiene `{ $part }`
+answer-page-redirects = { $said }: redirige a otra página
+answer-matches = { $said }, coincide con `{ $pattern }`
+answer-page-no-match = { $said }, pero la página no coincide con `{ $pattern }`
+answer-no-match = { $said }: no coincide con `{ $pattern }`
+answer-bad-option = `{ $key }` no es válido en esta comprobación: { $why }
+answer-redirect-loop = { $said }: más de { $count } redirecciones
+answer-redirect-invalid = { $said }: no se puede seguir la redirección a `{ $location }`
+answer-endless-header = cabecera de respuesta demasiado larga
+answer-not-http = no es un servidor web: { $said }
+answer-no-curl = esta comprobación necesita `curl`, que falta: instálelo (`apt install curl`)
+answer-tls-failed = falló la negociación TLS: { $why }; si ese puerto usa TLS, pero con cifrados o
+    certificados antiguos, instale `curl`
+answer-tls-untrusted = el certificado no es de confianza; instale su CA en este nodo, o escriba `verify = false`
+answer-tls-wrong-name = el certificado no es válido para { $host }; ponga en `host` un nombre de su subjectAltName
+answer-tls-no-authorities = no se encuentran certificados de CA: ejecute `apt install ca-certificates`
+answer-ntp-refuses = petición rechazada: { $code }
+answer-ntp-no-time = servidor no sincronizado
+answer-ntp-time = sincronizado (estrato { $stratum })
+answer-no-program = no se indica ningún programa
+answer-cannot-run = { $program } no se puede ejecutar: { $error }
+answer-cannot-run-as = { $program } no se puede ejecutar como { $user }: { $error }
+answer-exit = código de salida { $code }
+answer-exit-warning = código de salida 1: una advertencia, que se da por buena
+answer-with-exit = { $said } ({ $exit })
+answer-warning = { $answer }
+answer-killed = terminó por la señal { $signal }

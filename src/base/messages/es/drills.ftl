@@ -1,0 +1,75 @@
+### Reservas probadas, puertos aprendidos y simulacros: src/daemon/engine/sensors/trials y src/daemon/engine/drills.
+
+trial-status = { $tried ->
+        [true] { $node } toma el relevo: ya ha servido { $group } tal como es ahora
+       *[other] { $node } debería tomar el relevo, pero no se ha probado con { $group } tal como es ahora: ejecute
+            `latido drill`
+    }
+trial-in-progress = hay un simulacro en curso en { $node }
+trials-unsaved = no se puede escribir { $path }: { $error }. Tras un reinicio, este nodo contará como no probado:
+    libere espacio o permita escribir ahí, o elija otro directorio con --state-dir
+page-second-untried = Si { $node } falla, { $peer } debería tomar el relevo. No se ha probado: ejecute `latido drill`.
+page-any-untried = Si un nodo falla, otro debería tomar el relevo. No se ha probado: ejecute `latido drill`.
+outage-drill = un simulacro
+outage-maintenance = un servicio se detuvo durante el mantenimiento
+tracking-owner-only = solo el propietario puede pasar esta comprobación, así que aquí no cuenta
+
+ports-awaited = { $group } se ejecuta en { $node }, pero aún no responde todo esto: { $ports }
+ports-silent = { $group } se ejecuta en { $node }, pero nada responde en { $ports }, que respondía con el propietario
+    anterior. Revise en qué direcciones escucha el servicio. Si solo es lento, aumente su `start_timeout`. Si el
+    puerto no hace falta, añádalo a `ignore_ports` del grupo
+ports-unconfirmed = { $ports } de { $group } respondía con el propietario anterior, pero ninguna reserva obtiene
+    respuesta de { $node }: revise su cortafuegos con `latido doctor`
+outside-fails-here = { $group } pasa sus comprobaciones en localhost, pero { $question } falla en { $node }
+    ({ $answer }). Probablemente el servicio no escucha en la dirección flotante: haga que escuche en todas
+network-detour = los paquetes a { $address } salen por { $interface }, que no está en esa red, así que los clientes no
+    recibirían respuesta. Quite esa ruta (`ip route get { $address }` la muestra), por ejemplo con
+    `tailscale set --accept-routes=false`
+netlink-list-sockets = listar los sockets TCP
+
+drill-passed = { $group } pasó a { $node } en { $there } s y dio servicio allí, y ha vuelto a { $origin } en { $back } s
+drill-failure = { $group } { $fault ->
+        [start] no pudo arrancar en { $node }
+        [failing] arrancó en { $node }, pero no dio servicio
+        [slow] no dio servicio en { $node } dentro del plazo
+       *[unconfirmed] se ejecutó en { $node }, pero no respondió a los demás nodos; revise allí el cortafuegos
+    }{ $detail ->
+        [none] {""}
+       *[other] {" "}({ $detail })
+    }
+drill-failed = { $what }; ahora: { $state }
+drill-failed-fix = corríjalo en { $node }, donde `latido events` da más detalles, y repita `latido drill { $group }`
+problem-drill = Ha fallado un simulacro: { $what }. Un relevo también fallaría. Corríjalo y ejecute
+    `latido drill { $group }`.
+notify-drill = { $over ->
+        [true] { $node } ha servido { $group } después de su simulacro fallido
+       *[other] ha fallado un simulacro de { $group } en { $node }
+    }
+drill-not-back = { $group } dio servicio en { $node }, pero no vuelve a darlo en { $origin }{ $detail ->
+        [none] {""}
+       *[other] {" "}({ $detail })
+    }
+drill-untried = { $group } no se ha probado en { $node }: { $why }
+drill-replaced = otra orden ha terminado el simulacro
+drill-interrupted = se interrumpió el simulacro
+drill-in-progress = hay otro simulacro en curso
+drill-not-moved = no se movió{ $why ->
+        [none] {""}
+       *[other] , porque { $why }
+    }
+drill-not-copied = no se pudieron copiar sus últimos archivos
+drill-not-serving = tiene que estar dando servicio y en reposo, pero: { $state }
+drill-no-standby = { $group } no tiene ningún nodo de reserva
+drill-no-standby-fix = añada otro nodo a su `prefer`
+drill-no-return = no podría volver: { $why }
+drill-cannot-restart = en { $node } falta una unidad, un script o una imagen con que se arrancó
+drill-not-in-sync = la copia de sus datos en { $node } no está sincronizada
+drill-not-ready-fix = `latido status` en { $node } dice qué falta allí
+drill-other-release = { $package } es { $version } en { $owner }, pero { $other } en { $node }, y podría migrar los datos
+drill-other-release-fix = instale la misma versión en ambos nodos, o añada `--force` si las dos usan el mismo formato
+
+apply-drill-question = ¿Probar ahora { $groups } en la reserva? Los clientes verán dos interrupciones breves. [s/N]
+apply-drill-hint = ha cambiado y no se ha probado en la reserva: { $groups }. Ejecute `sudo latido drill` cuando
+    pueda permitirse dos interrupciones breves
+apply-drill-begins = simulacro de { $group }
+apply-drill-failed = todos los nodos tienen el archivo nuevo, pero el simulacro de { $group } no se ha superado
