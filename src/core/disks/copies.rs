@@ -123,6 +123,13 @@ impl CopyPair {
         self.own.stamp
     }
 
+    /// Whether this node and the present incarnation of `node` both report a connection.
+    pub(super) fn is_connected_to(&self, node: NodeId) -> bool {
+        self.peer == Some(node)
+            && self.own.is_connected()
+            && self.theirs.is_some_and(|theirs| theirs.is_connected())
+    }
+
     pub(super) fn connected_since(&self) -> Option<Instant> {
         self.connected_at.filter(|_| self.own.is_connected())
     }

@@ -100,9 +100,11 @@ impl Exchange {
     }
 
     /// Applies the peer's newest frame. `echoed`: the newest of our frames that it has received.
-    fn hear(&mut self, entry: Option<DiskEntry>, echoed: u64, restarted: bool) {
+    /// `is_connected`: both nodes report that DRBD replicates, which settles an inherited request.
+    fn hear(&mut self, entry: Option<DiskEntry>, echoed: u64, restarted: bool, is_connected: bool) {
         let request = entry.and_then(|entry| entry.request);
-        self.inherited = request.is_none() && (self.inherited || restarted) && self.is_owed();
+        let is_open = self.is_owed() && !is_connected;
+        self.inherited = request.is_none() && (self.inherited || restarted) && is_open;
         if !self.inherited {
             let number = |request: Option<Request>| request.map(|request| request.number);
             if number(request) != number(self.theirs) {
@@ -205,7 +207,9 @@ impl DiskTable {
             let ours = |entry: &DiskEntry| (entry.disk, entry.to) == (disk.name, cx.config.me);
             let entry = entries(section).find(ours);
             let exchange = &mut disk.peers[header.node.index()];
-            exchange.update(|it| it.hear(entry, peer.echoed(), restarted), fx);
+            let is_connected =
+                self.copies.get(disk.name).is_some_and(|it| it.is_connected_to(header.node));
+            exchange.update(|it| it.hear(entry, peer.echoed(), restarted, is_connected), fx);
         }
     }
 

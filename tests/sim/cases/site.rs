@@ -87,6 +87,15 @@ fn a_claim_that_cannot_start_does_not_cost_the_last_writer_its_record() {
     replay(SiteData::Disk, SiteLayout::Serial, story).unwrap_or_else(|it| panic!("{it}"));
 }
 
+/// The request to outdate a disk has outlived its sender's daemon, and the resync.
+#[test]
+fn a_standby_that_has_caught_up_is_not_outdated_by_an_old_request() {
+    let story = "Fault(Machine(1, PauseClock)), 12000 ms; Fault(Machine(0, Stop)), 12000 ms; \
+                 Repair(Machine(1, PauseClock)), 12000 ms; Repair(Machine(0, Stop)), 12000 ms; \
+                 Fault(Machine(0, PowerCut)), 12000 ms";
+    replay(SiteData::Disk, SiteLayout::Serial, story).unwrap_or_else(|it| panic!("{it}"));
+}
+
 #[test]
 #[ignore = "takes minutes; part of the full run"]
 fn no_sequence_of_faults_of_a_site_loses_a_write_or_its_service() {

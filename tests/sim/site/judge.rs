@@ -119,10 +119,11 @@ impl PairSite {
         }
         if self.links(LAN) && are_up {
             self.truth.copied_at = now;
-            self.truth
-                .merits
-                .iter_mut()
-                .for_each(|it| _ = (*it == Merit::Alone).then(|| *it = Merit::None));
+        }
+        // DRBD also brings a node up to date whose daemon is stopped.
+        if self.truth.copied_at == now || self.disks.is_some_and(|disks| disks.is_connected) {
+            let alone = self.truth.merits.iter_mut().filter(|it| **it == Merit::Alone);
+            alone.for_each(|it| *it = Merit::None);
         }
         let is_deciding = now < self.truth.contact_at + DECIDING;
         let is_heard = |site: &mut PairSite, from: usize| {
