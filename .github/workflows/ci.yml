@@ -33,7 +33,7 @@ jobs:
         stage: >-
           ${{ fromJSON((inputs.all || github.event_name == 'schedule')
           && '["format", "lint", "dependencies", "docs", "compilers", "core-arm", "release", "quick",
-          "system", "shipped", "upgrade", "seeds", "simulation", "crates", "fuzz"]'
+          "system", "shipped", "upgrade", "seeds", "simulation", "fuzz"]'
           || '["merge-check"]') }}
         # release.yml builds the release itself, one target in each job.
         exclude:

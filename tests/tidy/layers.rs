@@ -7,11 +7,22 @@ use std::fs;
 const COMPANIONS: [&str; 6] =
     ["latido-checks", "latido-mon", "latido-sync", "latido-tickle", "latido-uplink", "latido-web"];
 
+/// The directories of the program's inner crates, such as `src/base/api`.
+fn crates() -> Vec<String> {
+    let below = |folder: String| {
+        let entries = fs::read_dir(repository(&folder)).into_iter().flatten();
+        entries.map(move |it| format!("{folder}/{}", it.expect("readable").file_name().display()))
+    };
+    let folders = below("src".to_owned()).flat_map(|it| below(it.clone()).chain([it]));
+    folders.filter(|it| repository(it).join("Cargo.toml").exists()).collect()
+}
+
 /// The run-time dependencies of a workspace crate: the workspace crates that it uses directly or
 /// indirectly, and the external libraries that any of them declares.
 fn dependencies(name: &str) -> BTreeSet<String> {
-    let Some(folder) = name.strip_prefix("latido-") else { return BTreeSet::new() };
-    let manifest = fs::read_to_string(repository(&format!("src/{folder}/Cargo.toml"))).expect(name);
+    let Some(short) = name.strip_prefix("latido-") else { return BTreeSet::new() };
+    let folder = crates().into_iter().find(|it| it.ends_with(&format!("/{short}"))).expect(name);
+    let manifest = fs::read_to_string(repository(&format!("{folder}/Cargo.toml"))).expect(name);
     let table = manifest.lines().skip_while(|line| *line != "[dependencies]").skip(1);
     let table = table.take_while(|line| !line.starts_with('['));
     let names = table.filter_map(|line| line.split(['.', ' ']).next());
@@ -47,12 +58,32 @@ fn companions_see_the_engine_only_through_the_api() {
 }
 
 #[test]
+fn a_crate_uses_only_the_roles_that_the_map_allows() {
+    const MAY_USE: [(&str, &[&str]); 5] = [
+        ("base", &["core", "base"]),
+        ("kinds", &["core", "base", "daemon/driver"]),
+        ("daemon", &["core", "base", "kinds", "daemon"]),
+        ("companions", &["core", "base", "companions"]),
+        ("tools", &["core", "base", "kinds", "daemon", "companions", "tools"]),
+    ];
+    let crates = crates();
+    let name = |folder: &str| format!("latido-{}", folder.rsplit('/').next().unwrap_or_default());
+    let is_in = |folder: &str, role: &str| folder.starts_with(&format!("src/{role}"));
+    for folder in crates.iter().filter(|it| *it != "src/core") {
+        let (_, allowed) = MAY_USE.iter().find(|(role, _)| is_in(folder, role)).expect(folder);
+        let used = dependencies(&name(folder));
+        for other in crates.iter().filter(|it| used.contains(&name(it))) {
+            assert!(allowed.iter().any(|role| is_in(other, role)), "{folder} uses {other}");
+        }
+        assert!(!used.contains("latido-engine"), "only the commands use the engine, not {folder}");
+    }
+}
+
+#[test]
 fn the_map_names_every_crate_and_only_paths_that_exist() {
     let map = fs::read_to_string(repository("ARCHITECTURE.md")).expect("the map");
-    let folders = fs::read_dir(repository("src")).expect("src").map(|it| it.expect("src").path());
-    for folder in folders.filter(|path| path.is_dir()) {
-        let name = format!("`src/{}`", folder.file_name().expect("a name").display());
-        assert!(map.contains(&name), "ARCHITECTURE.md does not name {name}");
+    for folder in crates() {
+        assert!(map.contains(&format!("`{folder}`")), "ARCHITECTURE.md does not name {folder}");
     }
     for path in map.split('`').skip(1).step_by(2).filter(|name| name.contains('/')) {
         assert!(repository(path).exists(), "ARCHITECTURE.md names {path}, which is not there");

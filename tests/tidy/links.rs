@@ -63,9 +63,9 @@ fn links_lead_somewhere() {
     let root = latido_testing::repository("");
     let mut complaints = Vec::new();
     let mut pages = 0;
-    for folder in FOLDERS.map(|it| root.join(it)).into_iter().chain(tree(root.join("src"))) {
-        // The packaged crate omits some of these directories.
-        let Ok(entries) = fs::read_dir(&folder) else { continue };
+    let trees = ["src", "tests/sim"].into_iter().flat_map(|it| tree(root.join(it)));
+    for folder in FOLDERS.map(|it| root.join(it)).into_iter().chain(trees) {
+        let entries = fs::read_dir(&folder).expect("readable");
         let files = entries.map(|entry| entry.expect("readable").path());
         let files: Vec<PathBuf> =
             files.filter(|file| file.extension().is_some_and(|e| e == "md")).collect();

@@ -40,14 +40,14 @@ fn check(source: &Source) -> Complaints {
     let mut complaints = Vec::new();
     check_names(source, &mut complaints);
     check_roots_tests(source, &mut complaints);
-    if source.path.starts_with("src/") {
+    if source.is_library() {
         check_lines(source, &mut complaints);
         check_functions(source, &mut complaints);
         check_leftovers(source, &mut complaints);
         check_unsafe(source, &mut complaints);
         check_imports(source, &mut complaints);
     }
-    if source.layer() == Some("core") {
+    if source.is_core() {
         check_core(source, &mut complaints);
     }
     complaints
@@ -247,8 +247,7 @@ fn check_roots_tests(source: &Source, complaints: &mut Complaints) {
         {
             let to = rest(&source.code, inner + 6, 4);
             if to.starts_with([';', '}']) || to.starts_with("Ok(") {
-                let what =
-                    "a test that passes without root has tested nothing: panic with the cure";
+                let what = "a test that passes without root has tested nothing: panic with the fix";
                 source.complain(complaints, *inner, what);
             }
         }
@@ -323,7 +322,7 @@ fn the_sources_are_tidy() {
     let root = &repository("");
     let sources = read_sources(root);
     assert!(sources.iter().any(|source| source.path == "src/lib.rs"), "no sources in {root:?}");
-    assert!(sources.iter().any(|source| source.layer() == Some("core")), "no core in {root:?}");
+    assert!(sources.iter().any(|source| source.is_core()), "no core in {root:?}");
     let mut complaints: Complaints = sources.iter().flat_map(check).collect();
     let readme = |name: &str| fs::read_to_string(root.join(name)).ok();
     complaints

@@ -30,7 +30,7 @@ fn types_of_every_visibility_are_found() {
 fn no_two_types_share_a_name() {
     let sources = read_sources(&repository(""));
     let mut files: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-    for source in sources.iter().filter(|source| source.path.starts_with("src/")) {
+    for source in sources.iter().filter(|source| source.is_library()) {
         types(source)
             .into_iter()
             .for_each(|name| files.entry(name).or_default().push(&source.path));

@@ -36,7 +36,7 @@ fn no_program_is_started_past_the_permission_check() {
     let mut complaints = Vec::new();
     for source in read_sources(&repository("")) {
         let is_exempt = EXEMPT.iter().any(|path| source.path.starts_with(path));
-        if source.path.starts_with("src/") && !is_exempt {
+        if source.is_library() && !is_exempt {
             check_starts(&source, &mut complaints);
         }
     }

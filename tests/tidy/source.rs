@@ -37,19 +37,23 @@ impl Source {
     }
 
     pub(crate) fn is_test(&self, position: usize) -> bool {
-        self.path.starts_with("tests/") || self.test_lines.contains(&self.line(position))
+        self.path.starts_with("tests/") && !self.is_library()
+            || self.test_lines.contains(&self.line(position))
     }
 
     pub(crate) fn complain(&self, complaints: &mut Vec<String>, position: usize, what: &str) {
         complaints.push(format!("{}:{}: {what}", self.path, self.line(position) + 1));
     }
 
-    /// The file's layer: the first path component below `src/`. `None` for `lib.rs`, `main.rs` and
-    /// tests.
-    pub(crate) fn layer(&self) -> Option<&str> {
-        let inside = self.path.strip_prefix("src/")?;
-        let name = inside.split('/').next()?.trim_end_matches(".rs");
-        (name != "lib" && name != "main").then_some(name)
+    /// Whether the file is part of the program, the simulator or the tests' support.
+    pub(crate) fn is_library(&self) -> bool {
+        let is_below = |folders: &[&str]| folders.iter().any(|it| self.path.starts_with(it));
+        is_below(&["src/", "tests/sim/", "tests/support/"])
+            && !is_below(&["tests/sim/cases/", "tests/sim/search/"])
+    }
+
+    pub(crate) fn is_core(&self) -> bool {
+        self.path.starts_with("src/core/")
     }
 }
 

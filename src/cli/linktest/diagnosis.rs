@@ -11,7 +11,7 @@ use serde::Serialize;
 /// The machine-readable fault. The names are stable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum LinkFault {
+pub(crate) enum LinkFault {
     /// No fault: both directions work.
     None,
     /// No fault: a loopback plug or similar returns what is sent.
@@ -48,23 +48,23 @@ pub enum LinkFault {
 
 /// The result of a test.
 #[derive(Clone, Debug, Serialize)]
-pub struct LinkVerdict {
+pub(crate) struct LinkVerdict {
     /// The link works.
-    pub ok: bool,
+    pub(crate) ok: bool,
     /// The link's name.
-    pub link: String,
+    pub(crate) link: String,
     /// The diagnosed fault.
-    pub fault: LinkFault,
+    pub(crate) fault: LinkFault,
     /// A description of the result.
-    pub text: String,
+    pub(crate) text: String,
     /// Possible causes, most likely first.
-    pub hints: Vec<String>,
+    pub(crate) hints: Vec<String>,
     /// The speed at which serial frames arrive, if it is not the configured one.
-    pub works_at: Option<u32>,
+    pub(crate) works_at: Option<u32>,
     /// The peers that receive our frames, with round-trip times in microseconds.
-    pub heard_by: Vec<(String, Option<u64>)>,
+    pub(crate) heard_by: Vec<(String, Option<u64>)>,
     /// The result comes from the running daemon; nothing was sent.
-    pub by_daemon: bool,
+    pub(crate) by_daemon: bool,
 }
 
 /// The context needed to interpret the findings.

@@ -15,8 +15,8 @@ mod diagnosis;
 mod probe;
 
 pub(crate) use daemon::diagnose_links;
-pub use diagnosis::{LinkFault, LinkVerdict};
-pub use latido_deploy::initial_config::serial_link as serial;
+pub(crate) use diagnosis::{LinkFault, LinkVerdict};
+pub(crate) use latido_deploy::initial_config::serial_link as serial;
 
 use diagnosis::TestContext;
 use latido_config::{Link, Medium, NodeConfig, link_of};
@@ -38,11 +38,11 @@ const SPEEDS: [u32; 14] = [
 #[derive(Clone, Debug)]
 pub(crate) struct LinkTest {
     /// The link.
-    pub link: Link,
+    pub(crate) link: Link,
     /// The configuration with the keys, and this node's index in it.
-    pub config: Option<(NodeConfig, usize)>,
+    pub(crate) config: Option<(NodeConfig, usize)>,
     /// Timeout for the reply.
-    pub patience: Duration,
+    pub(crate) patience: Duration,
 }
 
 /// Runs the test until a reply arrives or the timeout expires. The test exceeds the timeout only if
@@ -106,7 +106,7 @@ fn at(device: &Path, baud: u32) -> Result<Link, String> {
 }
 
 /// Quotes a string for the configuration file; JSON strings are also valid TOML.
-pub fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
