@@ -32,8 +32,8 @@ jobs:
       matrix:
         stage: >-
           ${{ fromJSON((inputs.all || github.event_name == 'schedule')
-          && '["format", "lint", "dependencies", "docs", "compilers", "core-arm", "release", "quick",
-          "system", "shipped", "upgrade", "seeds", "simulation", "fuzz"]'
+          && '["format", "lint", "dependencies", "docs", "book", "compilers", "core-arm", "release",
+          "quick", "system", "shipped", "upgrade", "simulation", "fuzz"]'
           || '["merge-check"]') }}
         # release.yml builds the release itself, one target in each job.
         exclude:
@@ -60,7 +60,7 @@ jobs:
           path: target/nextest/*/junit.xml
           if-no-files-found: ignore
       - uses: actions/upload-artifact@v7
-        if: ${{ matrix.stage == 'docs' }}
+        if: ${{ matrix.stage == 'book' }}
         with:
           name: book
           path: target/book
