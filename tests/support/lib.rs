@@ -6,6 +6,7 @@
 mod generated;
 mod mounts;
 mod script;
+mod stored_files;
 mod temp_dir;
 mod time_zone;
 mod wait;
@@ -13,6 +14,7 @@ mod wait;
 pub use generated::assert_generated;
 pub use mounts::{on_own_disk, with_own_mounts};
 pub use script::write_script;
+pub use stored_files::{assert_keeps, dir_with};
 pub use temp_dir::TempDir;
 pub use time_zone::is_in_central_europe;
 pub use wait::{wait_for, wait_until};
