@@ -295,3 +295,6 @@ impl WatchDowntime {
         format!("{to} {watch} {service} {from} {} {interval} {summary}", to.saturating_sub(*from))
     }
 }
+
+#[cfg(test)]
+mod stored;

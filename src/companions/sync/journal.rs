@@ -144,6 +144,9 @@ pub(crate) fn recover(roots: &[PathBuf]) -> Option<io::Result<()>> {
 }
 
 #[cfg(test)]
+mod stored;
+
+#[cfg(test)]
 mod tests {
     use super::*;
     use latido_testing::TempDir;

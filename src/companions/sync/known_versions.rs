@@ -168,6 +168,9 @@ impl KnownVersions {
 }
 
 #[cfg(test)]
+mod stored;
+
+#[cfg(test)]
 mod tests {
     use super::*;
     use latido_testing::TempDir;

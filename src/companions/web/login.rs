@@ -212,6 +212,9 @@ fn verify(password: &str, hash: &str) -> bool {
 }
 
 #[cfg(test)]
+mod stored;
+
+#[cfg(test)]
 mod tests {
     use super::*;
 

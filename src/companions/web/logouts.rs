@@ -94,6 +94,9 @@ impl Logouts {
 }
 
 #[cfg(test)]
+mod stored;
+
+#[cfg(test)]
 mod tests {
     use super::*;
     use latido_testing::TempDir;

@@ -63,3 +63,6 @@ impl RestartFile {
         }
     }
 }
+
+#[cfg(test)]
+mod stored;

@@ -200,6 +200,9 @@ fn find(state: &BalanceState, server: &str) -> Result<u32, ControlReply> {
 }
 
 #[cfg(test)]
+mod stored;
+
+#[cfg(test)]
 mod tests {
     use super::*;
 

@@ -366,6 +366,9 @@ pub(super) fn file(directory: &Path) -> StateFile<DdnsLedger> {
 }
 
 #[cfg(test)]
+mod stored;
+
+#[cfg(test)]
 mod tests {
     use super::*;
 

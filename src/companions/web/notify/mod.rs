@@ -189,3 +189,6 @@ fn start(web: &std::sync::Arc<WebState>, channel: &NotifyChannel) {
         _ => {}
     }
 }
+
+#[cfg(test)]
+mod stored;

@@ -245,3 +245,6 @@ fn parse(stored: &[u8]) -> SeatValue {
     let (holder, counter) = number(16).zip(number(10)).unwrap_or((0, name_hash(&text).into()));
     SeatValue { holder: Incarnation(holder), counter, released: words.next() == Some(RELEASED) }
 }
+
+#[cfg(test)]
+mod stored;

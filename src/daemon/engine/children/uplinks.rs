@@ -167,3 +167,6 @@ pub(crate) fn selection_hook(
         })
     })
 }
+
+#[cfg(test)]
+mod stored;

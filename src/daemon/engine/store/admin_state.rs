@@ -90,6 +90,9 @@ impl AdminStopWriter {
 }
 
 #[cfg(test)]
+mod stored;
+
+#[cfg(test)]
 mod tests {
     use super::*;
     use latido_testing::TempDir;

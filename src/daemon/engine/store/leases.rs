@@ -188,6 +188,9 @@ fn decode(bytes: &[u8]) -> Option<NotedLeases> {
 }
 
 #[cfg(test)]
+mod stored;
+
+#[cfg(test)]
 mod tests {
     use super::*;
     use latido_testing::TempDir;

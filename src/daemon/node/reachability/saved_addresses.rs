@@ -38,3 +38,6 @@ impl ReferenceNotes {
         self.noted = addresses;
     }
 }
+
+#[cfg(test)]
+mod stored;

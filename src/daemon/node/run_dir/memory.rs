@@ -106,3 +106,6 @@ fn decode(slot: &[u8], boot: BootId) -> Option<(u64, &[u8])> {
     let whole = magic == MAGIC && written_in == boot.0 && CRC.checksum(&slot[..end]) == crc;
     whole.then(|| (generation, &slot[HEADER..end]))
 }
+
+#[cfg(test)]
+mod stored;

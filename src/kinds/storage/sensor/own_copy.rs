@@ -112,3 +112,6 @@ impl OwnCopy {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod stored;

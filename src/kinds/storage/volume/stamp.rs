@@ -96,6 +96,9 @@ fn raise(root: &File, step: u64) -> io::Result<()> {
 }
 
 #[cfg(test)]
+mod stored;
+
+#[cfg(test)]
 mod tests {
     use super::*;
     use latido_testing::TempDir;

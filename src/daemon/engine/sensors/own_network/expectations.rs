@@ -169,3 +169,6 @@ impl Expectations {
         self.parts.union(&self.guesses).filter(is_first).map(|(name, part)| (name.as_str(), *part))
     }
 }
+
+#[cfg(test)]
+mod stored;

@@ -72,3 +72,6 @@ impl TrialsFile {
         defects.clear(DEFECT);
     }
 }
+
+#[cfg(test)]
+mod stored;
