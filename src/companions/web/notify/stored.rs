@@ -2,8 +2,8 @@
 use latido_testing::{assert_keeps, dir_with};
 
 const SAMPLES: [&[u8]; 2] = [
-    include_bytes!("../../../tests/stored/desk-1/0.1.0/notices.json"),
-    include_bytes!("../../../tests/stored/desk-1/0.4.0/notices.json"),
+    include_bytes!("../../../../tests/stored/desk-1/0.1.0/notices.json"),
+    include_bytes!("../../../../tests/stored/desk-1/0.4.0/notices.json"),
 ];
 
 #[test]
