@@ -203,7 +203,8 @@ impl Cluster {
         self.cx().peers.get(node).reported_state()
     }
 
-    /// The piece of a topic in a peer's newest frame. See [`Input::Share`](crate::io::Input::Share).
+    /// The piece of a topic in a peer's newest frame. See
+    /// [`Input::Share`](crate::io::Input::Share).
     pub fn shared_by(&self, node: NodeId, topic: SharedTopic) -> Option<&[u8]> {
         self.shared.heard(node, topic)
     }

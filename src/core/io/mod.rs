@@ -184,8 +184,8 @@ pub enum Input<'a> {
         /// The health. Send it before the report that the group has started.
         health: LocalHealth,
     },
-    /// Sets a piece of what this node's frames carry for its peers' engines. Pass a list's pieces in
-    /// their order. [`Cluster::shared_by`](crate::Cluster::shared_by) has those of a peer.
+    /// Sets a piece of what this node's frames carry for its peers' engines. Pass a list's pieces
+    /// in their order. [`Cluster::shared_by`](crate::Cluster::shared_by) has those of a peer.
     Share {
         /// Where it belongs.
         place: shared::PiecePlace,

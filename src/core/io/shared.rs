@@ -1,4 +1,5 @@
-//! The bytes that a node shares with its peers' engines. The core carries them without reading them.
+//! The bytes that a node shares with its peers' engines. The core carries them without reading
+//! them.
 use serde::{Deserialize, Serialize};
 
 /// The longest piece, in bytes.

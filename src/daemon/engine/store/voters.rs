@@ -76,11 +76,11 @@ impl VoterListFile {
 
     /// Starts a writer thread, so that the engine never waits for the disk.
     pub(crate) fn start_writer(self, writers: StateWriters<'_>) -> io::Result<WriteQueue<()>> {
-        let write = move |(): &()| self.note().map_err(|error| self.trouble(&error));
+        let write = move |(): &()| self.note().map_err(|error| self.problem(&error));
         writers.add(("voters", Level::Warning), write)
     }
 
-    fn trouble(&self, error: &io::Error) -> Message {
+    fn problem(&self, error: &io::Error) -> Message {
         msg!(voters_unsaved, path = self.file.path().display(), error)
     }
 
@@ -89,8 +89,8 @@ impl VoterListFile {
     }
 }
 
-/// After a reload that adds the first witness: the previous engine's state under the new list. Its groups keep running
-/// for one lease, within which the voters grant them.
+/// After a reload that adds the first witness: the previous engine's state under the new list. Its
+/// groups keep running for one lease, within which the voters grant them.
 pub(crate) fn carry_over(
     config: &NodeConfig,
     memory: &[u8],

@@ -1,7 +1,7 @@
 //! Volumes on one node: their record, their attachment, and the process that keeps them running.
 //!
-//! `latido volume` creates and changes them (`src/tools/deploy/volume`). Nothing here formats or resizes
-//! a disk.
+//! `latido volume` creates and changes them (`src/tools/deploy/volume`). Nothing here formats or
+//! resizes a disk.
 //!
 #![cfg_attr(doc, doc = include_str!("design.md"))]
 mod attachment;

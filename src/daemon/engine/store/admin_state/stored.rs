@@ -16,12 +16,18 @@ fn stored_wishes_keep_the_standby_the_stop_and_the_switchover() {
     let config = load_draft(&repository("tests/stored/pair.toml"), "alfa").config.expect("valid");
     for sample in [OLD, WITH_SWITCHOVER] {
         let dir = dir_with(&[("wishes-shop-alfa", sample)]);
-        let file = AdminStopFile::new(&config, (&dir, &dir), 0).file;
+        let file = AdminStopFile::new(&config, &dir, 0).file;
         let wishes = file.read().expect("readable").expect("found");
 
         let now = Instant::from_micros(1_000_000);
         let held_until = [Instant::default(); GROUPS_MAX];
-        let identity = Identity { incarnation: Incarnation(1), memory: None, held_until, seed: 1 };
+        let identity = Identity {
+            incarnation: Incarnation(1),
+            memory: None,
+            held_until,
+            periods: &[],
+            seed: 1,
+        };
         let mut cluster = Cluster::new(core_config(&config, 0).expect("valid"), &identity, now);
         cluster.recall_wishes(&wishes);
         let status = cluster.status();

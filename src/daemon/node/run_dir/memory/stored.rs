@@ -21,8 +21,13 @@ fn a_stored_memory_keeps_the_terms_and_the_wishes() {
 
     let config = load_draft(&repository("tests/stored/pair.toml"), "alfa").config.expect("valid");
     let held_until = [Instant::default(); GROUPS_MAX];
-    let identity =
-        Identity { incarnation: Incarnation(1), memory: memory.as_deref(), held_until, seed: 1 };
+    let identity = Identity {
+        incarnation: Incarnation(1),
+        memory: memory.as_deref(),
+        held_until,
+        periods: &[],
+        seed: 1,
+    };
     let now = Instant::from_micros(900_000_000);
     let cluster = Cluster::new(core_config(&config, 0).expect("valid"), &identity, now);
     let status = cluster.status();
