@@ -196,7 +196,7 @@ pub(super) fn move_groups(
     };
     match client.send_within(&request, None) {
         Ok(ControlReply { note: Some(result), .. }) => Ok(result),
-        Err(ClientError::Refused(ControlReply { why: Some(why), cure: None, .. })) => {
+        Err(ClientError::Refused(ControlReply { why: Some(why), fix: None, .. })) => {
             Err(CommandError::Failed(why))
         }
         // Follow the order from here: the engine has restarted, or does not follow it.

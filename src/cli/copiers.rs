@@ -17,7 +17,7 @@ pub(super) fn files(incron: &[PathBuf], lsyncd: &[PathBuf]) -> Vec<CopierFile> {
 }
 
 /// Whether the file has no errors and something to migrate.
-fn is_well(copied: &Copied) -> bool {
+fn is_healthy(copied: &Copied) -> bool {
     !copied.syncs.is_empty() && !copied.diagnostics.iter().any(Diagnostic::is_error)
 }
 
@@ -26,7 +26,7 @@ fn is_well(copied: &Copied) -> bool {
 pub(super) fn check(files: &[CopierFile], json: bool) -> ExitCode {
     let read: Vec<(&CopierFile, Copied)> =
         files.iter().map(|file| (file, read_copier(file.0, &file.1))).collect();
-    let ok = read.iter().all(|(_, copied)| is_well(copied));
+    let ok = read.iter().all(|(_, copied)| is_healthy(copied));
     let text = match json {
         true => {
             let all = read.iter().map(|((copier, path), copied)| json_of(*copier, path, copied));
@@ -47,7 +47,7 @@ fn json_of(copier: Copier, path: &Path, copied: &Copied) -> serde_json::Value {
     serde_json::json!({
         "source": path.to_string_lossy(),
         "kind": match copier { Copier::Incron => "incron", Copier::Lsyncd => "lsyncd" },
-        "ok": is_well(copied),
+        "ok": is_healthy(copied),
         "diagnostics": diagnostics,
         "syncs": copied.syncs.iter().map(sync).collect::<Vec<_>>(),
     })
@@ -83,7 +83,7 @@ pub(super) fn migrate(files: &[CopierFile], group: Option<&str>) -> ExitCode {
     let mut text = String::new();
     for (copier, path) in files {
         let copied = read_copier(*copier, path);
-        if !is_well(&copied) {
+        if !is_healthy(&copied) {
             print_all(&copied.diagnostics);
             let why = match copied.diagnostics.iter().any(Diagnostic::is_error) {
                 true => "has errors: correct them first",
@@ -100,7 +100,7 @@ pub(super) fn migrate(files: &[CopierFile], group: Option<&str>) -> ExitCode {
                 text,
                 "#   {place}{}; {}",
                 printable(&found.message),
-                printable(&found.cure)
+                printable(&found.fix)
             );
         }
         text.push_str(&copied.tables(group));

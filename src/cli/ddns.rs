@@ -6,7 +6,7 @@ use latido_api::history::Record;
 use latido_config::format_duration;
 use latido_node::run_dir::DEFAULT_DIR;
 use latido_platform::user;
-use latido_web::{ASKED_AGAIN, NameReport, names_told};
+use latido_web::{ASKED_AGAIN, NameReport, name_reports};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -49,7 +49,7 @@ pub(super) fn run(args: &DdnsArgs) -> ExitCode {
 }
 
 fn names(place: &Path) -> Result<Vec<NameReport>, CommandError> {
-    let names = names_told(&Client::connect(place)?.desk()?);
+    let names = name_reports(&Client::connect(place)?.web()?);
     if names.is_empty() {
         let why = "no host name to update; add [[ddns]] to the configuration, then run `latido \
                    apply` (see docs/ddns.md)";
@@ -61,7 +61,7 @@ fn names(place: &Path) -> Result<Vec<NameReport>, CommandError> {
 fn list(place: &Path) -> Result<String, CommandError> {
     let line = |one: &NameReport| {
         let addresses: Vec<String> = one.addresses.iter().map(ToString::to_string).collect();
-        let ago = one.told.map(|ago| format_duration(Duration::from_secs(ago.as_secs())));
+        let ago = one.updated.map(|ago| format_duration(Duration::from_secs(ago.as_secs())));
         let known = match ago {
             Some(ago) => format!("{}, updated {ago} ago", addresses.join(" and ")),
             None => "not updated yet".to_owned(),
@@ -74,8 +74,8 @@ fn list(place: &Path) -> Result<String, CommandError> {
                 format!("{known}; updating to {} in {when}", wanted.join(" and "))
             }
         };
-        let trouble = one.trouble.as_ref().map(|why| format!("\n    {why}")).unwrap_or_default();
-        format!("\n  {}  {known}{trouble}", one.name)
+        let problem = one.problem.as_ref().map(|why| format!("\n    {why}")).unwrap_or_default();
+        format!("\n  {}  {known}{problem}", one.name)
     };
     let names = names(place)?;
     let count = match names.len() {

@@ -74,16 +74,11 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     let mut findings = look(&args.root, profile.as_ref(), config.as_ref());
     if let Some(config) = config.as_ref().filter(|_| args.root == Path::new("/")) {
         for (what, fix) in latido_inspect::check::page_obstacles(config) {
-            findings.push(Finding { topic: "page", level: FindingLevel::Warning, what, cure: fix });
+            findings.push(Finding { topic: "page", level: FindingLevel::Warning, what, fix });
         }
         for found in latido_inspect::check::machine_advice(config) {
-            let (what, fix) = (found.message, found.cure);
-            findings.push(Finding {
-                topic: "network",
-                level: FindingLevel::Warning,
-                what,
-                cure: fix,
-            });
+            let (what, fix) = (found.message, found.fix);
+            findings.push(Finding { topic: "network", level: FindingLevel::Warning, what, fix });
         }
         findings.extend(closed_on_peers(config));
     }
@@ -95,7 +90,7 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
             level: FindingLevel::Fault,
             what: error
                 .map_or_else(|| "the configuration has errors".to_owned(), ToString::to_string),
-            cure: "run `latido check` for details; checks that need the configuration were skipped"
+            fix: "run `latido check` for details; checks that need the configuration were skipped"
                 .to_owned(),
         });
     }
@@ -137,8 +132,8 @@ fn text(findings: &[Finding]) -> String {
     let mut text = String::new();
     for finding in sorted {
         text += &format!("{:8} {:9} {}\n", finding.level.word(), finding.topic, finding.what);
-        if !finding.cure.is_empty() {
-            text += &format!("{:18} -> {}\n", "", finding.cure);
+        if !finding.fix.is_empty() {
+            text += &format!("{:18} -> {}\n", "", finding.fix);
         }
     }
     let count = |level| findings.iter().filter(|finding| finding.level == level).count();
@@ -155,7 +150,7 @@ fn json(findings: &[Finding]) -> String {
                 "topic": finding.topic,
                 "level": finding.level.word(),
                 "what": finding.what,
-                "cure": finding.cure,
+                "cure": finding.fix,
             })
         })
         .collect();

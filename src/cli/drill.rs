@@ -83,13 +83,13 @@ enum Disruption {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum DrillOutcome {
     Passed(String),
-    Failed { what: String, cure: String },
+    Failed { what: String, fix: String },
     LeftOut(String),
 }
 
 impl DrillOutcome {
     fn failed(what: impl Into<String>, fix: impl Into<String>) -> DrillOutcome {
-        DrillOutcome::Failed { what: what.into(), cure: fix.into() }
+        DrillOutcome::Failed { what: what.into(), fix: fix.into() }
     }
 
     fn word(&self) -> &'static str {
@@ -206,7 +206,7 @@ impl Drill {
     /// Sends an order for groups and waits for the result.
     fn order(&self, order: Order, groups: &[String]) -> Result<String, String> {
         carry_out(order, groups, self.args.wait, &self.args.place)
-            .map_err(|trouble: CommandError| format!("{}: {trouble}", order.word()))
+            .map_err(|problem: CommandError| format!("{}: {problem}", order.word()))
     }
 
     /// Polls the daemon until `poll` returns a value; tolerates engine restarts.
@@ -258,7 +258,7 @@ fn line(name: &str, outcome: &DrillOutcome) -> String {
         DrillOutcome::Passed(text) | DrillOutcome::LeftOut(text) => {
             format!("{word:8}  {name:10}  {text}\n")
         }
-        DrillOutcome::Failed { what, cure: fix } => {
+        DrillOutcome::Failed { what, fix } => {
             format!("{word:8}  {name:10}  {what}\n{:20}  -> {fix}\n", "")
         }
     }
@@ -278,7 +278,7 @@ fn json(node: &str, done: &DrillResults) -> String {
     let step = |(name, outcome): &(&str, DrillOutcome)| {
         let (text, fix) = match outcome {
             DrillOutcome::Passed(text) | DrillOutcome::LeftOut(text) => (text, None),
-            DrillOutcome::Failed { what, cure: fix } => (what, Some(fix)),
+            DrillOutcome::Failed { what, fix } => (what, Some(fix)),
         };
         let outcome = outcome.word().to_lowercase();
         serde_json::json!({ "step": name, "outcome": outcome, "text": text, "cure": fix })

@@ -140,7 +140,7 @@ fn check(text: &str) -> Result<(), String> {
     let found = load_for_another(&draft, None).diagnostics;
     let _ = fs::remove_file(&draft);
     match found.into_iter().find(Diagnostic::is_error) {
-        Some(error) => Err(format!("{}; {}", error.message, error.cure)),
+        Some(error) => Err(format!("{}; {}", error.message, error.fix)),
         None => Ok(()),
     }
 }

@@ -9,7 +9,7 @@ mod command;
 mod condition;
 mod console;
 mod copiers;
-#[cfg(feature = "desk")]
+#[cfg(feature = "web")]
 mod ddns;
 pub mod demo;
 mod doctor;
@@ -35,10 +35,10 @@ pub mod migrate;
 mod mon;
 #[cfg(feature = "monitor")]
 mod monitor;
-#[cfg(feature = "desk")]
+#[cfg(feature = "web")]
 mod notify;
 mod old_daemon_guard;
-#[cfg(feature = "desk")]
+#[cfg(feature = "web")]
 mod page;
 mod pair;
 mod port_test;
@@ -116,9 +116,9 @@ enum CliCommand {
     #[command(hide = true)]
     Tickle,
     /// The companion for the status page, metrics and notifications.
-    #[cfg(feature = "desk")]
-    #[command(hide = true)]
-    Desk,
+    #[cfg(feature = "web")]
+    #[command(name = "desk", hide = true)]
+    Web,
     /// Validate the configuration and explain each error.
     Check {
         #[command(flatten)]
@@ -133,7 +133,7 @@ enum CliCommand {
     /// Show the availability of each group.
     Report(history::report::ReportArgs),
     /// Manage the users of the status page.
-    #[cfg(feature = "desk")]
+    #[cfg(feature = "web")]
     Page(page::PageArgs),
     /// Recommend timeouts from the measured heartbeats.
     Advise(advise::AdviseArgs),
@@ -172,10 +172,10 @@ enum CliCommand {
     #[cfg(feature = "monitor")]
     Trap(trap::TrapArgs),
     /// List, test or acknowledge notifications.
-    #[cfg(feature = "desk")]
+    #[cfg(feature = "web")]
     Notify(notify::NotifyArgs),
     /// Show or repeat dynamic DNS updates.
-    #[cfg(feature = "desk")]
+    #[cfg(feature = "web")]
     Ddns(ddns::DdnsArgs),
     /// Reload the configuration on this node only.
     Reload(reload::ReloadArgs),
@@ -241,7 +241,7 @@ enum CliCommand {
     #[command(hide = true)]
     Panic,
     /// Test that the TLS ciphers work on this processor.
-    #[cfg(feature = "desk")]
+    #[cfg(feature = "web")]
     #[command(hide = true)]
     TlsTest,
 }
@@ -303,7 +303,7 @@ fn dispatch(command: CliCommand) -> ExitCode {
         CliCommand::Agent { protocol, .. } => latido_deploy::run_agent(protocol),
         CliCommand::PortTest(command) => port_test::run(&command),
         CliCommand::Panic => panic!("`latido panic` was called"),
-        #[cfg(feature = "desk")]
+        #[cfg(feature = "web")]
         CliCommand::TlsTest => u8::from(latido_web::test_tls().map_err(complain).is_err()).into(),
         CliCommand::Switchover(args) => switchover::run(&args),
         CliCommand::Run(args) => run::run(&args),
@@ -313,13 +313,13 @@ fn dispatch(command: CliCommand) -> ExitCode {
             let user = std::env::var(latido_api::companion::CHECK_USER).ok();
             ExitCode::from(latido_checks::companion::run(user))
         }
-        #[cfg(feature = "desk")]
-        CliCommand::Desk => ExitCode::from(latido_web::run()),
+        #[cfg(feature = "web")]
+        CliCommand::Web => ExitCode::from(latido_web::run()),
         CliCommand::Check { args, daemon } => check::run_with(args, &daemon.runtime_dir),
         CliCommand::Status(args) => status::run(&args),
         CliCommand::Events(args) => history::events::run(&args),
         CliCommand::Report(args) => history::report::run(&args),
-        #[cfg(feature = "desk")]
+        #[cfg(feature = "web")]
         CliCommand::Page(args) => page::run(&args),
         CliCommand::Advise(args) => advise::run(&args),
         CliCommand::Explain(args) => explain::run(&args),
@@ -340,9 +340,9 @@ fn dispatch(command: CliCommand) -> ExitCode {
         CliCommand::Monitor(args) => monitor::run(&args),
         #[cfg(feature = "monitor")]
         CliCommand::Trap(args) => trap::run(&args),
-        #[cfg(feature = "desk")]
+        #[cfg(feature = "web")]
         CliCommand::Notify(args) => notify::run(&args),
-        #[cfg(feature = "desk")]
+        #[cfg(feature = "web")]
         CliCommand::Ddns(args) => ddns::run(&args),
         CliCommand::Reload(args) => reload::reload(&args),
         CliCommand::Fence(args) => fence::fence(&args),

@@ -110,8 +110,8 @@ pub(super) fn run(args: &MonitorArgs) -> ExitCode {
         }
     };
     match done {
-        Ok((text, well)) => ExitCode::from(u8::from(!(super::show(&text) && well))),
-        Err(trouble) => conclude_as(&format!("monitor {word}"), Err(trouble)),
+        Ok((text, healthy)) => ExitCode::from(u8::from(!(super::show(&text) && healthy))),
+        Err(problem) => conclude_as(&format!("monitor {word}"), Err(problem)),
     }
 }
 
@@ -236,7 +236,7 @@ fn screen(known: &Overview) -> String {
         ..60 => format!("{seconds} s"),
         _ => span(time::Duration::from_millis(seconds.saturating_mul(1000))),
     };
-    let mut text: String = known.troubles.iter().map(|trouble| format!("! {trouble}\n")).collect();
+    let mut text: String = known.problems.iter().map(|problem| format!("! {problem}\n")).collect();
     for watch in known.in_order() {
         let host = |host: &String| match watch.disabled_hosts.contains(host) {
             true => format!(" {host} (disabled)"),
@@ -253,7 +253,7 @@ fn screen(known: &Overview) -> String {
             let ago = |time: u64| long(known.now.saturating_sub(time));
             let state = match (service.failing_since, service.last) {
                 (Some(since), _) => format!("FAILING for {}", ago(since)),
-                (None, Some(last)) if service.state == ServiceHealth::Well => {
+                (None, Some(last)) if service.state == ServiceHealth::Healthy => {
                     format!("healthy {} ago", ago(last))
                 }
                 _ => service.state.to_string(),

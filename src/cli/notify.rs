@@ -1,7 +1,7 @@
 //! `latido notify`: the notifications that were sent, and whether their recipients can be reached.
 use super::command::{CommandError, conclude_as};
 use latido_api::history::Record;
-use latido_api::{Client, ControlRequest, DeskReport, Order};
+use latido_api::{Client, ControlRequest, Order, WebReport};
 use latido_config::Notify;
 use latido_messages::msg;
 use latido_node::run_dir::DEFAULT_DIR;
@@ -60,9 +60,9 @@ pub(super) fn run(args: &NotifyArgs) -> ExitCode {
 }
 
 /// The settings of this node's web companion; fails if no notifications are configured.
-fn known(client: &mut Client) -> Result<DeskReport, CommandError> {
-    let known = client.desk()?;
-    if known.desk.notify.is_empty() {
+fn known(client: &mut Client) -> Result<WebReport, CommandError> {
+    let known = client.web()?;
+    if known.web.notify.is_empty() {
         let why = "no notifications are configured; add a [[notify]], then run `latido apply` \
                    (see docs/notifications.md)";
         return Err(CommandError::Failed(why.to_owned()));
@@ -92,7 +92,7 @@ fn list(place: &Path) -> Result<String, CommandError> {
 /// Returns a warning that the list may be out of date if the web companion cannot save the files
 /// that it is read from.
 pub(super) fn staleness(place: &Path) -> Result<String, CommandError> {
-    let dir = Client::connect(place)?.desk()?.place;
+    let dir = Client::connect(place)?.web()?.place;
     let is_stuck = rustix::fs::statvfs(&dir).is_ok_and(|fs| {
         fs.f_bavail == 0 || fs.f_flag.contains(rustix::fs::StatVfsMountFlags::RDONLY)
     });
@@ -136,7 +136,7 @@ pub(super) fn note(place: &Path, event: Record) -> Result<(), CommandError> {
 /// Makes the web companion test each channel, and prints the results.
 fn test(place: &Path) -> Result<String, CommandError> {
     let mut client = Client::connect(place)?;
-    let notify: Vec<Notify> = known(&mut client)?.desk.notify;
+    let notify: Vec<Notify> = known(&mut client)?.web.notify;
     let mut waiting: BTreeSet<String> = way_labels(&notify).into_iter().collect();
     let all = waiting.len();
     // No event has such a high number, so this returns only the last event's number.

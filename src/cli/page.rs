@@ -76,7 +76,7 @@ pub(super) fn run(args: &PageArgs) -> ExitCode {
 fn usual() -> PathBuf {
     let source = ConfigSource::find(None, None).ok();
     let config = source.and_then(|source| load_without_keys(&source).config);
-    let page = config.and_then(|config| config.desk.page);
+    let page = config.and_then(|config| config.web.page);
     page.map_or_else(|| Page::USERS.into(), |page| page.users)
 }
 

@@ -104,7 +104,7 @@ fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<Strin
         }
         other => other?,
     };
-    for warning in answer.cure.iter().flat_map(|all| all.lines()) {
+    for warning in answer.fix.iter().flat_map(|all| all.lines()) {
         super::complain(format_args!("reload: warning: {warning}"));
     }
     let note = answer.note.unwrap_or_else(|| "applied".into());

@@ -89,7 +89,7 @@ fn with_gate(text: String, places: &[String]) -> String {
         "{text}; but its lease gate is still on {}, and blocks the addresses of its groups on \
          this machine. {}",
         places.join(", "),
-        gate::CURE
+        gate::FIX
     )
 }
 

@@ -125,7 +125,7 @@ pub(super) fn run(args: &SyncArgs) -> ExitCode {
         SyncCommand::Pending { group, json } => {
             match pending(&args.runtime_dir, group.as_deref(), *json) {
                 Ok(text) => Ok(text),
-                Err(trouble) => return conclude_as("sync pending", Err(trouble)),
+                Err(problem) => return conclude_as("sync pending", Err(problem)),
             }
         }
         SyncCommand::Kept(kept) => return kept::run(kept, &args.runtime_dir),
@@ -242,10 +242,10 @@ fn status(runtime_dir: &Path, json: bool) -> CommandResult {
         return Err((super::FAILED, why.to_owned()));
     }
     let mut text = String::new();
-    let troubles = report.syncs.iter().flat_map(|sync| &sync.troubles);
-    let troubles = troubles.map(|text| report.messages.get(text));
-    for trouble in latido_api::file_problems(&report).into_iter().chain(troubles) {
-        text.push_str(&wrapped("  ! ", "    ", &trouble.render(Language::of_locale())));
+    let problems = report.syncs.iter().flat_map(|sync| &sync.problems);
+    let problems = problems.map(|text| report.messages.get(text));
+    for problem in latido_api::file_problems(&report).into_iter().chain(problems) {
+        text.push_str(&wrapped("  ! ", "    ", &problem.render(Language::of_locale())));
     }
     Ok(text + &lines(&report))
 }

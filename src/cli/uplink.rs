@@ -121,8 +121,8 @@ fn seconds(seconds: u64) -> Message {
 /// Formats the report: the problems and the summary first, then each uplink.
 fn screen(report: &UplinksReport) -> String {
     let mut text = String::new();
-    for trouble in &report.troubles {
-        text.push_str(&wrapped("  ! ", "    ", trouble));
+    for problem in &report.problems {
+        text.push_str(&wrapped("  ! ", "    ", problem));
     }
     text + &summary(report, &MessageTable::default(), Language::English) + &render_uplinks(report)
 }

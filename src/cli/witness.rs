@@ -73,7 +73,7 @@ enum WitnessCommand {
         running, 4 it cannot be queried")]
     Reload(DaemonArgs),
     /// The companion that serves the metrics.
-    #[cfg(feature = "desk")]
+    #[cfg(feature = "web")]
     #[command(hide = true)]
     Metrics,
     /// The companion that holds the seat.
@@ -127,7 +127,7 @@ pub(super) fn run(args: &WitnessArgs) -> ExitCode {
             with_witness(&args.place, &|it| status::run(args, it))
         }
         Some(WitnessCommand::Reload(place)) => with_witness(place, &reload),
-        #[cfg(feature = "desk")]
+        #[cfg(feature = "web")]
         Some(WitnessCommand::Metrics) => latido_web::witness::serve_metrics().into(),
         #[cfg(feature = "etcd")]
         Some(WitnessCommand::Etcd) => latido_web::witness::hold_seat().into(),
@@ -166,7 +166,7 @@ fn reload(witness: &UnixStream) -> io::Result<bool> {
 pub(super) fn unsupported(config: &WitnessConfig) -> Option<String> {
     let (table, feature) = if config.etcd.is_some() && !cfg!(feature = "etcd") {
         ("[etcd]", "etcd")
-    } else if !config.metrics.is_empty() && !cfg!(feature = "desk") {
+    } else if !config.metrics.is_empty() && !cfg!(feature = "web") {
         ("[metrics]", "desk")
     } else {
         return None;

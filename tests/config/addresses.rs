@@ -43,7 +43,7 @@ fn address_settings_override_group_settings() {
 
 #[test]
 fn invalid_values_are_reported_with_a_fix() {
-    for (group, address, message, cure) in [
+    for (group, address, message, fix) in [
         ("reannounce = \"10ms\"", "", "`reannounce` is out of range", "0 for never"),
         ("reannounce = 60", "", "`reannounce = 60` is not a valid duration", "60s"),
         ("", "reannounce = true", "`reannounce` is true or false", "duration"),
@@ -65,7 +65,7 @@ fn invalid_values_are_reported_with_a_fix() {
         ("virtual_mac = true", "", "unknown key `virtual_mac` in [[group]]", ""),
     ] {
         let said = said(&with(group, address));
-        assert!(said.contains(message) && said.contains(cure), "{group}{address}: {said}");
+        assert!(said.contains(message) && said.contains(fix), "{group}{address}: {said}");
     }
     let v6 = TOML.replacen("192.168.0.20/24", "2001:db8::20/64", 1);
     let v6 = v6.replacen("interface = \"eth0\" }", "neighbours = [\"10.0.0.1\"] }", 1);

@@ -35,7 +35,7 @@ fn harmless_encodings_and_line_ends_are_accepted() {
     for mark in ["\u{feff}", ""] {
         let (_dir, loaded) = toml(&utf16(&format!("{mark}{TOML}")));
         assert_eq!(good(&loaded).digest(), expected);
-        assert!(find(&loaded, "saved as UTF-16").cure.contains("save it as UTF-8"));
+        assert!(find(&loaded, "saved as UTF-16").fix.contains("save it as UTF-8"));
     }
 }
 
@@ -79,7 +79,7 @@ fn invisible_and_lookalike_characters_are_reported() {
     only_error(&loaded, 12, "unknown rule", "is an en dash (U+2013): type -; did you mean");
     let (_dir, loaded) = changed("[\"pi\", \"debian\"]\n\n", "[\"pi\u{200b}\", \"debian\"]\n\n");
     assert!(
-        find(&loaded, "is not a valid node name").cure.contains("a zero-width space"),
+        find(&loaded, "is not a valid node name").fix.contains("a zero-width space"),
         "{}",
         said(&loaded)
     );
@@ -94,7 +94,7 @@ fn invisible_and_lookalike_characters_are_reported() {
     let dir = Dir::heartbeat(None, Some("alpha 10.1.1.5/24/\u{200b}eth0\n"), None);
     assert_eq!(find(&dir.load(), "a zero-width space (U+200B) is hidden here").column, 19);
     let dir = Dir::heartbeat(Some(&HA_CF.replace("alpha", "аlpha")), None, None);
-    assert!(find(&dir.load(), "invalid node name").cure.contains("a Cyrillic letter"));
+    assert!(find(&dir.load(), "invalid node name").fix.contains("a Cyrillic letter"));
 }
 
 #[test]

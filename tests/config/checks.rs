@@ -41,7 +41,7 @@ fn invalid_and_contradictory_options_are_refused() {
     ] {
         let loaded = with(&format!("{{ {check} }}"));
         let found = find(&loaded, message);
-        assert!(found.is_error() && found.line > 0 && !found.cure.is_empty(), "{check}");
+        assert!(found.is_error() && found.line > 0 && !found.fix.is_empty(), "{check}");
     }
     for pattern in r"(?i)^a[\s\S]*?b$ (?:a|b){2,3}\b [^]a-z[:digit:]\w-] \/\-\_\@ a}] ñ|".split(' ')
     {

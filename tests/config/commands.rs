@@ -206,7 +206,7 @@ fn a_takeover_that_takes_too_long_is_refused_with_what_takes_long() {
     let found = find(&loaded, "longer than 5s");
     assert!(loaded.config.is_none() && found.is_error());
     assert!(found.message.contains("largest part: stop 1m (1m to kill"), "{}", found.message);
-    assert!(found.cure.contains("kill_timeout"), "{}", found.cure);
+    assert!(found.fix.contains("kill_timeout"), "{}", found.fix);
     let (_dir, loaded) = Dir::toml(&three(ADDRESS, limit));
     assert_eq!(said(&loaded), "");
     let (_dir, loaded) = Dir::toml(&three(ADDRESS, "takeover_max = \"2s\""));
@@ -216,7 +216,7 @@ fn a_takeover_that_takes_too_long_is_refused_with_what_takes_long() {
     assert!(find(&loaded, "is not a valid duration").is_error());
     let (_dir, loaded) =
         Dir::toml(&TOML.replace("\"assume-dead\"", "\"assume-dead\"\ntakeover_max = \"1s\""));
-    assert!(find(&loaded, "largest part: dead 1s").cure.contains("[timing] dead"));
+    assert!(find(&loaded, "largest part: dead 1s").fix.contains("[timing] dead"));
 }
 
 /// Checks the configuration in both languages of the README.

@@ -28,8 +28,8 @@ fn findings(outcome: &CheckedConfigs) -> String {
     let found = outcome.checked.iter().flat_map(|(_, loaded)| &loaded.diagnostics);
     let warnings = found.filter(|one| one.message.contains("the nodes differ"));
     let warnings = warnings.map(|one| format!("{one} "));
-    let errors = outcome.differences.iter().zip(&outcome.cures);
-    let errors = errors.map(|(what, cure)| format!("{what}; {cure} "));
+    let errors = outcome.differences.iter().zip(&outcome.fixes);
+    let errors = errors.map(|(what, fix)| format!("{what}; {fix} "));
     warnings.chain(errors).collect()
 }
 

@@ -55,7 +55,7 @@ fn what_cannot_be_a_cable_is_reported_with_a_fix() {
         let loaded = with(&format!("{link}\ndirect = true"));
         let found = find(&loaded, message);
         assert_eq!(found.severity, severity, "{found}");
-        assert!(found.cure.contains("remove `direct = true`"), "{found}");
+        assert!(found.fix.contains("remove `direct = true`"), "{found}");
         assert_eq!(loaded.config.is_none(), severity == Severity::Error);
     }
     let nodes = TOML

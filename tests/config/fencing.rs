@@ -100,7 +100,7 @@ fn line_of_rule() -> usize {
 fn what_is_wrong_with_a_device_is_reported_with_a_fix() {
     let rest = "[[fence]]\nnodes = [\"pi\", \"debian\"]\ncommand = [\"/p\"]\n";
     let first = TOML.lines().count() + 1;
-    for (device, line, message, cure) in [
+    for (device, line, message, fix) in [
         ("", 1, "this fence device has no type", "agent = "),
         ("agent = \"a\"\ncommand = [\"/p\"]", 1, "one type, found command and agent", "[[fence]]"),
         ("command = [\"/p\"]\ntris = 2", 4, "unknown key `tris`", "did you mean `tries`?"),
@@ -125,7 +125,7 @@ fn what_is_wrong_with_a_device_is_reported_with_a_fix() {
     ] {
         let device = format!("[[fence]]\nnode = \"pi\"\n{device}\n");
         let (_dir, loaded) = fencing("", &format!("{device}{rest}"));
-        only_error(&loaded, first + line, message, cure);
+        only_error(&loaded, first + line, message, fix);
     }
     let (_dir, loaded) = fencing("", "[[fence]]\nnode = \"pj\"\ncommand = [\"/p\"]\n");
     only_error(&loaded, first + 2, "unknown node pj", "did you mean `pi`?");

@@ -51,10 +51,10 @@ fn pi_and_laptop_mistyped() {
     assert_eq!(errors(&loaded).len(), 2, "{}", said(&loaded));
     let agent = find(&loaded, "unknown agent `IPadrrs`");
     assert_eq!((agent.line, agent.column), (1, 4));
-    assert!(agent.cure.contains("did you mean `IPaddr`?"));
+    assert!(agent.fix.contains("did you mean `IPaddr`?"));
     let glued = find(&loaded, "expected a broadcast address, found `vsftpd`");
     assert_eq!((glued.line, glued.column, glued.length), (1, 34, 6));
-    assert!(glued.cure.contains("space: `pi IPaddr::192.168.0.20/24/eth0 vsftpd`"));
+    assert!(glued.fix.contains("space: `pi IPaddr::192.168.0.20/24/eth0 vsftpd`"));
     let text = glued.render(false);
     assert!(text.contains("haresources:1:34"), "{text}");
     assert!(text.contains("pi IPadrrs::192.168.0.20/24/eth0/vsftpd"), "{text}");
@@ -78,8 +78,8 @@ fn web_mail_dns() {
     assert_eq!(config.log.debug_file.as_deref(), Some(Path::new("/var/log/ha-debug")));
     assert_eq!(config.log.syslog, None);
     let typo = find(&loaded, "unknown syslog facility `localo`");
-    assert_eq!((typo.line, typo.column, typo.cure.as_str()), (3, 13, "did you mean `local0`?"));
-    assert!(find(&loaded, "auto_failback is not set").cure.contains("auto_failback on"));
+    assert_eq!((typo.line, typo.column, typo.fix.as_str()), (3, 13, "did you mean `local0`?"));
+    assert!(find(&loaded, "auto_failback is not set").fix.contains("auto_failback on"));
     assert!(!loaded.diagnostics.iter().any(|one| one.message.contains("single path")));
 }
 
@@ -121,14 +121,14 @@ fn web_two_routers() {
     let order = "`corman IPaddr2::192.168.2.10/24/eth0:0 drbddisk::data \
                  Filesystem::/dev/drbd0::/data::ext3 apache2 pingcheck`";
     let found = find(&loaded, "apache2 is started before its disk");
-    assert!(found.cure.contains(order), "{found}");
+    assert!(found.fix.contains(order), "{found}");
     assert_eq!(find(&loaded, "a secret of 12 bytes").line, 2);
     assert!(!said(&loaded).contains("clavesecreta"), "a secret is never shown");
     let found = find(&loaded, "`pingcheck` may no longer be needed");
     let ways = "uplink = [{ name = \"first\", interface = \"eth0\", gateway = \"192.168.1.1\" }, \
                 { name = \"second\", interface = \"eth0\", gateway = \"192.168.2.1\", \
                 address = \"192.168.2.10/24\" }]";
-    assert!(found.cure.contains(ways), "{found}");
+    assert!(found.fix.contains(ways), "{found}");
     // The suggested configuration is valid.
     let dir = Dir::fixture("web-two-routers");
     let keys = dir.write("keys", latido_config::key_file(&config.keys));
@@ -150,8 +150,8 @@ fn web_two_vms_differ() {
     let (master, slave) = (Dir::fixture("web-two-vms/master"), Dir::fixture("web-two-vms/slave"));
     let (one, two) = (master.load(), slave.load());
     assert_eq!(find(&one, "duplicate of the link on line 5").line, 8);
-    assert!(find(&one, "duplicate of the link").cure.contains("`udp` is an old name for `bcast`"));
-    assert!(find(&one, "only 2.5 intervals").cure.contains("10s or more"));
+    assert!(find(&one, "duplicate of the link").fix.contains("`udp` is an old name for `bcast`"));
+    assert!(find(&one, "only 2.5 intervals").fix.contains("10s or more"));
     let (one, two) = (good(&one), good(&two));
     assert_eq!(one.cluster_tag(), two.cluster_tag());
     assert_eq!(one.voters_digest(), two.voters_digest());

@@ -57,12 +57,12 @@ fn relations_of_times() {
     only_error(&with("initdead 5"), 7, "initial dead (5s) is shorter than dead (10s)", "");
     let loaded = with("warntime 60");
     assert_eq!(good(&loaded).timing.warn, Duration::from_secs(5));
-    assert!(find(&loaded, "warntime is not between").cure.contains("5s is used"));
+    assert!(find(&loaded, "warntime is not between").fix.contains("5s is used"));
 }
 
 #[test]
 fn wrong_values_are_reported_with_a_fix() {
-    for (line, message, cure) in [
+    for (line, message, fix) in [
         ("udpport 99999", "invalid UDP port `99999`", "65535"),
         ("udpport 0", "invalid UDP port `0`", "694"),
         ("baud fast", "invalid baud rate `fast`", "19200"),
@@ -93,7 +93,7 @@ fn wrong_values_are_reported_with_a_fix() {
         ("ping 127.0.0.1", "127.0.0.1 cannot be a reference host", "router"),
         ("watchdog watchdog", "`watchdog` is not an absolute path", "/dev/watchdog"),
     ] {
-        only_error(&with(line), 7, message, cure);
+        only_error(&with(line), 7, message, fix);
     }
 }
 
@@ -210,7 +210,7 @@ fn resources_are_read_as_they_stand() {
 
 #[test]
 fn wrong_resources() {
-    for (line, message, cure) in [
+    for (line, message, fix) in [
         ("gamma 10.1.1.5", "unknown node `gamma`", "alpha, beta"),
         ("alhpa 10.1.1.5", "unknown node `alhpa`", "did you mean `alpha`?"),
         ("alpha 10.1.1.500", "invalid address `10.1.1.500`", "192.168.0.20"),
@@ -231,7 +231,7 @@ fn wrong_resources() {
         ("alpha IPv6addr::2001:db8::5/64/eth0:0", "an IPv6 address cannot have a label", "remove"),
         ("alpha 10.1.1.5 drbddisk::r0 drbddisk::r0", "in this group twice", "once"),
     ] {
-        only_error(&resources(line), 1, message, cure);
+        only_error(&resources(line), 1, message, fix);
     }
     only_error(
         &resources("alpha drbddisk::r0\nbeta drbddisk::r0"),
@@ -258,7 +258,7 @@ fn a_line_that_was_broken_is_known_by_its_resource() {
     );
     for rest in ["10.1.1.6", "/opt/web", "apache", "  vsftpd"] {
         let said = find(&resources(&format!("alpha 10.1.1.5\n{rest}\n")), "is a resource").clone();
-        assert_eq!((said.line, said.cure.contains("end line 1")), (2, true), "{rest}: {said}");
+        assert_eq!((said.line, said.fix.contains("end line 1")), (2, true), "{rest}: {said}");
     }
     only_error(&resources("10.1.1.5 drbddisk::r0"), 1, "is a resource", "`alpha 10.1.1.5`");
     only_error(&resources("  alhpa 10.1.1.5"), 1, "unknown node `alhpa`", "`alpha`");
@@ -268,17 +268,17 @@ fn a_line_that_was_broken_is_known_by_its_resource() {
 
 #[test]
 fn resources_that_are_misspelt_are_spelt_out() {
-    for (line, cure) in [
+    for (line, fix) in [
         ("alpha 10.1.1.5 / 24 / eth0 drbddisk::r0", "`10.1.1.5/24/eth0`"),
         ("alpha IPaddr:10.1.1.5/24/eth0", "`IPaddr::10.1.1.5/24/eth0`"),
         ("alpha IPaddr2:::10.1.1.5", "`IPaddr2::10.1.1.5`"),
         ("alpha IPaddr 10.1.1.5/24 drbddisk::r0", "`IPaddr::10.1.1.5/24`"),
         ("alpha ocf::heartbeat:Filesystem", "`Filesystem::ARGUMENT"),
     ] {
-        only_error(&resources(line), 1, "", cure);
+        only_error(&resources(line), 1, "", fix);
     }
     // A mistake that can be parsed literally blocks only its own group.
-    for (line, cure) in [
+    for (line, fix) in [
         ("alpha 10.1.1.5 /24 drbddisk::r0", "`10.1.1.5/24`"),
         ("alpha 10.1.1.5/24/eth0,drbddisk", "`10.1.1.5/24/eth0 drbddisk`"),
         ("alpha IPaddr:10.1.1.5", "`IPaddr::10.1.1.5`"),
@@ -289,18 +289,18 @@ fn resources_that_are_misspelt_are_spelt_out() {
     ] {
         let loaded = resources(line);
         good(&loaded);
-        let named = loaded.diagnostics.iter().any(|one| one.cure.contains(cure));
+        let named = loaded.diagnostics.iter().any(|one| one.fix.contains(fix));
         assert!(named, "{line}: {}", said(&loaded));
     }
     good(&resources("alpha 10.1.1.5/24/eth0/ drbddisk::r0 IPv6addr::2001:db8::1/64\n"));
     let loaded = resources("alpha 10.1.1.5 no-such start lsb:web\n");
-    assert!(find(&loaded, "`start` is not on").cure.contains("stopped automatically"));
-    assert!(find(&loaded, "`lsb:web` is not on").cure.contains("`web`"));
+    assert!(find(&loaded, "`start` is not on").fix.contains("stopped automatically"));
+    assert!(find(&loaded, "`lsb:web` is not on").fix.contains("`web`"));
 }
 
 #[test]
 fn an_unusable_group_does_not_block_the_others() {
-    for (line, cure) in [
+    for (line, fix) in [
         ("alpha 10.1.1.5/24/eth0, 10.1.1.6/24/eth0", "`10.1.1.5/24/eth0`"),
         ("alpha 10.1.1.5/24/eth0;drbddisk", "`10.1.1.5/24/eth0 drbddisk`"),
         ("alpha 10.1.1.5,10.1.1.6", "`10.1.1.5 10.1.1.6`"),
@@ -324,7 +324,7 @@ fn an_unusable_group_does_not_block_the_others() {
         let checked = &outcome.checked[0].1.clone();
         let found = find(checked, "no node can serve this group");
         assert!(found.is_error() && found.line == 2, "{line}: {}", said(checked));
-        assert!(found.cure.contains(cure), "{line}: {}", said(checked));
+        assert!(found.fix.contains(fix), "{line}: {}", said(checked));
         // The service manager runs the check before each start, and the other group must still run.
         assert!(!outcome.failed() && outcome.json()["ok"] == true, "{line}");
         let text = outcome.text(false);
@@ -348,10 +348,10 @@ fn zeros_and_colons_too_many_are_named() {
     );
     let loaded = resources("alpha 10.1.1.5/24/eth0::");
     good(&loaded);
-    assert!(find(&loaded, "the label `eth0::` ends with a colon").cure.contains("write `eth0`"));
+    assert!(find(&loaded, "the label `eth0::` ends with a colon").fix.contains("write `eth0`"));
     let loaded = resources("alpha 10.1.1.5/24/eth0::web");
     good(&loaded);
-    assert!(find(&loaded, "it has two colons").cure.contains("`eth0 web`"), "{}", said(&loaded));
+    assert!(find(&loaded, "it has two colons").fix.contains("`eth0 web`"), "{}", said(&loaded));
     // Commas in a script's arguments are part of the arguments.
     let loaded = resources("alpha Filesystem::/dev/drbd0::/data::ext4::rw,noatime WinPopup::a,b");
     assert_eq!(said(&loaded), "");
@@ -359,7 +359,7 @@ fn zeros_and_colons_too_many_are_named() {
 
 #[test]
 fn directives_that_are_misspelt_are_spelt_out() {
-    for (line, cure) in [
+    for (line, fix) in [
         ("keepalive=1", "`keepalive 1`"),
         ("deadping: 5", "`deadping 5`"),
         ("deadtime 500 ms", "`deadtime 500ms`"),
@@ -368,14 +368,14 @@ fn directives_that_are_misspelt_are_spelt_out() {
         ("ucast eth1 10.1.1.2:694", "`10.1.1.2`"),
         ("ucast eth1 10.1.1.2/24", "`10.1.1.2`"),
     ] {
-        only_error(&with(line), 7, "", cure);
+        only_error(&with(line), 7, "", fix);
     }
     let capitals = HA_CF.replace("node", "Node");
     only_error(&Dir::heartbeat(Some(&capitals), None, None).load(), 6, "`Node`", "`node`");
     let quoted = HA_CF.replace("alpha", "\"alpha\"");
     let loaded = Dir::heartbeat(Some(&quoted), None, None).load();
     assert_eq!(good(&loaded).nodes, ["alpha", "beta"]);
-    assert!(find(&loaded, "does not use quotes").cure.contains("`alpha`"));
+    assert!(find(&loaded, "does not use quotes").fix.contains("`alpha`"));
 }
 
 #[test]
@@ -383,9 +383,9 @@ fn a_mask_and_a_broadcast_address_of_two_networks() {
     let loaded = resources("alpha 10.1.1.5/8/eth0/10.1.1.255\n");
     good(&loaded);
     let found = find(&loaded, "10.1.1.255 is not the broadcast address of 10.1.1.5/8");
-    assert!(found.cure.contains("10.1.1.5/24"), "{found}");
+    assert!(found.fix.contains("10.1.1.5/24"), "{found}");
     let loaded = resources("alpha 10.1.1.5/24/eth0/10.1.1.77\n");
-    assert!(find(&loaded, "not the broadcast").cure.contains("implies 10.1.1.255"));
+    assert!(find(&loaded, "not the broadcast").fix.contains("implies 10.1.1.255"));
 }
 
 #[test]
@@ -407,7 +407,7 @@ fn authkeys() {
         dir.load()
     };
     let secret = "a-secret-of-some-length";
-    for (text, line, message, cure) in [
+    for (text, line, message, fix) in [
         (format!("1 sha1 {secret}"), 0, "no active key is selected", "auth 1"),
         (format!("auth 2\n1 sha1 {secret}"), 1, "active key 2 is not in", "2 sha1"),
         (format!("auth 16\n1 sha1 {secret}"), 1, "`auth` requires a key number", "auth 1"),
@@ -424,7 +424,7 @@ fn authkeys() {
         let found = find(&loaded, message);
         assert!(loaded.config.is_none(), "{text}");
         assert_eq!((found.line, found.severity), (line, Severity::Error), "{text}");
-        assert!(found.cure.contains(cure), "{}", said(&loaded));
+        assert!(found.fix.contains(fix), "{}", said(&loaded));
         assert!(!said(&loaded).contains(secret), "{}", said(&loaded));
     }
     // The order of the lines does not matter, and all keys are accepted.

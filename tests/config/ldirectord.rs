@@ -104,7 +104,7 @@ fn what_is_not_honoured_gets_a_warning_with_a_remedy() {
         let parts = Vec::from_iter(case.split(" | "));
         let (config, loaded) = read(WEB.to_owned() + parts[0]);
         let found = find(&loaded, parts[1]);
-        assert!(config.is_some() && found.line == 3 && found.cure.contains(parts[2]), "{found}");
+        assert!(config.is_some() && found.line == 3 && found.fix.contains(parts[2]), "{found}");
     }
     assert_eq!(said(&read(format!("supervised\nautoreload=no\n{WEB}")).1), "");
 }

@@ -168,12 +168,12 @@ fn errors(loaded: &Loaded) -> Vec<&Diagnostic> {
 
 /// Asserts that loading fails with exactly one error, with this line, message and fix.
 #[track_caller]
-fn only_error(loaded: &Loaded, line: usize, message: &str, cure: &str) {
+fn only_error(loaded: &Loaded, line: usize, message: &str, fix: &str) {
     assert!(loaded.config.is_none(), "accepted, though: {message}\n{}", said(loaded));
     let errors = errors(loaded);
     assert_eq!(errors.len(), 1, "{}", said(loaded));
     assert!(errors[0].message.contains(message), "wanted `{message}`:\n{}", said(loaded));
-    assert!(errors[0].cure.contains(cure), "wanted `{cure}`:\n{}", said(loaded));
+    assert!(errors[0].fix.contains(fix), "wanted `{fix}`:\n{}", said(loaded));
     assert_eq!(errors[0].line, line, "{}", said(loaded));
 }
 

@@ -53,7 +53,7 @@ fn explicit_values_override_the_defaults() {
 #[test]
 fn invalid_values_are_reported_with_a_fix() {
     let here = TOML.lines().count() + 3;
-    for (lines, message, cure) in [
+    for (lines, message, fix) in [
         ("hosts = []", "no reference hosts are listed", "router"),
         ("hosts = [[]]", "this list is empty", "remove"),
         ("hosts = \"192.168.0.1\"", "`hosts` is a string", "a list of strings and lists"),
@@ -74,7 +74,7 @@ fn invalid_values_are_reported_with_a_fix() {
         let loaded = toml(lines);
         let found = find(&loaded, message);
         assert!(found.is_error() && found.line == here, "{lines}: {}", said(&loaded));
-        assert!(found.cure.contains(cure), "{lines}: {}", said(&loaded));
+        assert!(found.fix.contains(fix), "{lines}: {}", said(&loaded));
     }
     for (line, message) in [
         ("interval = \"400ms\"", "must be more than two of their intervals"),
@@ -90,7 +90,7 @@ fn invalid_values_are_reported_with_a_fix() {
     }
     let loaded = toml("hosts = [\"10.0.0.1\"]\nsettle = \"100ms\"");
     good(&loaded);
-    assert!(find(&loaded, "settle (100ms) is shorter than two").cure.contains("1s"));
+    assert!(find(&loaded, "settle (100ms) is shorter than two").fix.contains("1s"));
     let three = TOML
         .replace("[\"pi\", \"debian\"]\n\n", "[\"pi\", \"debian\", \"nuc\"]\n\n")
         .replace("\"assume-dead\"", "\"majority\"\nprobe = true");
@@ -104,7 +104,7 @@ fn a_reference_that_is_a_node_is_reported() {
         ha_cf("ucast eth1 10.0.0.1\nucast eth1 10.0.0.2\nping_group all 10.0.0.1 10.0.0.9");
     good(&loaded);
     let found = find(&loaded, "10.0.0.1 is a cluster node (a peer of link eth1");
-    assert!(!found.is_error() && found.cure.contains("router"), "{}", said(&loaded));
+    assert!(!found.is_error() && found.fix.contains("router"), "{}", said(&loaded));
     assert!(!said(&loaded).contains("10.0.0.9 is a cluster node"));
 }
 

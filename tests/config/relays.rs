@@ -51,13 +51,13 @@ fn services_wait_for_the_power_where_nothing_else_ends_them() {
 #[test]
 fn what_a_witness_cannot_do_is_refused() {
     let at = TOML.lines().count() + 4;
-    for (lines, line, message, cure) in [
+    for (lines, line, message, fix) in [
         ("witness = \"pica\"", 0, "unknown witness pica", "did you mean `pico`?"),
         ("witness = \"pico\"\ntimeout = \"1s\"", 0, "the timeout (1s) expires before", "2s"),
         ("witness = \"pico\"\non = false", 3, "`on` does not apply to a witness's relay", "remove"),
         ("witness = \"pico\"\nmethod = \"off\"", 3, "`method` does not apply", "remove"),
     ] {
         let (_dir, loaded) = device(lines);
-        only_error(&loaded, at + line, message, cure);
+        only_error(&loaded, at + line, message, fix);
     }
 }

@@ -67,7 +67,7 @@ fn an_order_that_cannot_work_is_named_with_the_right_one() {
         (format!("alpha {disk} drbddisk::r0 web"), format!("`alpha drbddisk::r0 {disk} web`")),
     ] {
         let loaded = Dir::heartbeat(None, Some(&line), None).load();
-        assert!(find(&loaded, "before its d").cure.contains(&meant), "{}", said(&loaded));
+        assert!(find(&loaded, "before its d").fix.contains(&meant), "{}", said(&loaded));
         let names: Vec<&str> =
             good(&loaded).groups[0].resources.iter().map(|one| one.name.as_str()).collect();
         assert!(
@@ -86,5 +86,5 @@ fn an_order_that_cannot_work_is_named_with_the_right_one() {
     let meant = "`resources = [{ address = \"192.168.0.20/24\", interface = \"eth0\" }, \
                  { mount = \"/srv\", device = \"/dev/drbd0\" }, { service = \"vsftpd\" }]`";
     let found = find(&loaded, "vsftpd is started before its disk: /srv comes later");
-    assert!(found.cure.contains(meant), "{found}");
+    assert!(found.fix.contains(meant), "{found}");
 }

@@ -14,7 +14,7 @@ fn a_shared_disk_is_refused_unless_the_risk_is_accepted() {
     let disk = "{ mount = '/srv/data', device = '/dev/sdb1' }";
     for resources in [disk, &format!("{{ drbd = 'r0' }}, {disk}")] {
         let (_dir, loaded) = with_group("", resources);
-        assert!(loaded.config.is_none() && find(&loaded, RISK).cure.contains("allow_shared_disks"));
+        assert!(loaded.config.is_none() && find(&loaded, RISK).fix.contains("allow_shared_disks"));
     }
     let (_dir, loaded) = with_group("allow_shared_disks = true", disk);
     assert_eq!(good(&loaded).unprotected_disk(), None);
@@ -38,5 +38,5 @@ fn heartbeats_files_load_with_a_shared_disk_and_name_it() {
     let resources = "alpha 10.1.1.5 Filesystem::/dev/sdb1::/data::ext4\n";
     let loaded = Dir::heartbeat(None, Some(resources), None).load();
     assert_eq!(good(&loaded).unprotected_disk(), Some("/dev/sdb1"));
-    assert!(find(&loaded, RISK).cure.contains("stonith"));
+    assert!(find(&loaded, RISK).fix.contains("stonith"));
 }

@@ -28,7 +28,7 @@ fn the_documented_one() {
 
 #[test]
 fn wrong_values_are_reported_with_a_fix() {
-    for (from, to, message, cure) in [
+    for (from, to, message, fix) in [
         (
             "interval     = \"100ms\"",
             "intervall = \"100ms\"",
@@ -141,7 +141,7 @@ fn wrong_values_are_reported_with_a_fix() {
         let loaded = changed(from, to);
         let found = find(&loaded, message);
         assert_eq!(found.severity, Severity::Error, "{to}");
-        assert!(found.cure.contains(cure), "wanted `{cure}`:\n{}", said(&loaded));
+        assert!(found.fix.contains(fix), "wanted `{fix}`:\n{}", said(&loaded));
         assert!(loaded.config.is_none(), "{to}");
     }
 }
@@ -248,7 +248,7 @@ fn choices() {
     assert_eq!(good(&loaded).groups[0].prefer, [1, 0], "the order of the nodes");
     let log = "[log]\nfile = \"/var/log/latido\"\nsyslog = \"localo\"\n";
     let loaded = Dir::toml(&format!("{TOML}{log}")).1;
-    assert!(find(&loaded, "unknown syslog facility localo").cure.contains("`local0`"));
+    assert!(find(&loaded, "unknown syslog facility localo").fix.contains("`local0`"));
 }
 
 #[test]
@@ -333,7 +333,7 @@ fn a_log_without_its_directory_is_a_warning() {
     good(&loaded);
     let found = find(&loaded, "directory /no-such-dir does not exist");
     assert_eq!(found.severity, Severity::Warning);
-    assert!(found.cure.contains("mkdir -p /no-such-dir"), "{found}");
+    assert!(found.fix.contains("mkdir -p /no-such-dir"), "{found}");
 }
 
 /// The documented configuration with its first link replaced by these lines.
@@ -363,7 +363,7 @@ fn raw_ethernet_links() {
 
 #[test]
 fn wrong_raw_ethernet_links_are_reported_with_a_fix() {
-    for (lines, message, cure) in [
+    for (lines, message, fix) in [
         ("vlan = 0", "`vlan = 0` is out of range", "from 1 to 4094"),
         ("vlan = 4095", "`vlan = 4095` is out of range", "from 1 to 4094"),
         ("vlan = \"42\"", "`vlan` is a string", "a number from 1 to 4094"),
@@ -387,7 +387,7 @@ fn wrong_raw_ethernet_links_are_reported_with_a_fix() {
         let loaded = with_link(&format!("ethernet = \"eth1\"\n{lines}"));
         let found = find(&loaded, message);
         assert_eq!(found.severity, Severity::Error, "{lines}");
-        assert!(found.cure.contains(cure), "wanted `{cure}`:\n{}", said(&loaded));
+        assert!(found.fix.contains(fix), "wanted `{fix}`:\n{}", said(&loaded));
     }
     for (lines, message) in [
         ("ethernet = \"eth1:0\"", "`eth1:0` is not a valid interface"),

@@ -12,7 +12,7 @@ fn uplinks(lines: &str) -> Loaded {
 fn invalid_values_are_reported_with_a_fix() {
     assert_eq!(said(&uplinks("gateway = \"192.168.1.1\"")), "");
     assert_eq!(said(&uplinks("gateway6 = \"fe80::1\"")), "");
-    for (lines, message, cure) in [
+    for (lines, message, fix) in [
         ("nodes = [\"pie\"]", "unknown node pie", "did you mean `pi`?"),
         (
             "address = \"192.168.8.9/24\"",
@@ -44,7 +44,7 @@ fn invalid_values_are_reported_with_a_fix() {
     ] {
         let loaded = uplinks(lines);
         let found = find(&loaded, message);
-        assert!(found.is_error() && found.cure.contains(cure), "{lines}: {}", said(&loaded));
+        assert!(found.is_error() && found.fix.contains(fix), "{lines}: {}", said(&loaded));
     }
 }
 

@@ -25,7 +25,7 @@ fn two_nodes_and_a_witness_are_a_majority() {
 
 #[test]
 fn invalid_witnesses_are_reported() {
-    for (text, message, cure) in [
+    for (text, message, fix) in [
         (with(&[]), "`majority` with two voters can never take over", "[[witness]]"),
         (with(&["pi"]), "pi is a node", "a different name"),
         (with(&["pico", "PICO"]), "witness pico appears twice", "once"),
@@ -46,7 +46,7 @@ fn invalid_witnesses_are_reported() {
         let loaded = loaded(&text);
         let found = find(&loaded, message);
         assert!(found.is_error() && loaded.config.is_none(), "{message}");
-        assert!(found.cure.contains(cure), "wanted `{cure}`:\n{}", said(&loaded));
+        assert!(found.fix.contains(fix), "wanted `{fix}`:\n{}", said(&loaded));
     }
 }
 

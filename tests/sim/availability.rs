@@ -75,7 +75,7 @@ impl World {
 
     pub(super) fn check_availability(&mut self, group: usize) -> Result<(), Violation> {
         let nodes = 0..self.setup.nodes;
-        let is_served = nodes.clone().any(|node| self.serves_well(node, group));
+        let is_served = nodes.clone().any(|node| self.serves_healthily(node, group));
         if is_served || self.checker.availability.connected_since.is_none() {
             self.checker.availability.unserved_since.retain(|key, _| key.0 != group);
             return Ok(());
@@ -125,7 +125,7 @@ impl World {
         service.able && service.suits && passes && !service.breaks && !is_mute && !is_isolated
     }
 
-    pub(super) fn serves_well(&self, node: usize, group: usize) -> bool {
+    pub(super) fn serves_healthily(&self, node: usize, group: usize) -> bool {
         let service = &self.machines[node].services[group];
         self.machines[node].runs()
             && service.runs == RunState::All

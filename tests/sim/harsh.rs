@@ -157,7 +157,7 @@ struct HarshRun {
     limit: u64,
     lease: u64,
     /// The generator for service failures, bad conditions and maintenance, if this run has them.
-    troubles: Option<Random>,
+    faults: Option<Random>,
 }
 
 fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
@@ -187,9 +187,9 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
         // Disable failing stops: without a watchdog or a fence, nothing would clean up.
         weights[FAILING_STOP] = 0;
     }
-    let mut troubles = Random::new(seed ^ 0x7206_b1e5);
-    let troubles = troubles.chance(500_000).then_some(troubles);
-    let mut run = HarshRun { random, weights, limit, lease, troubles };
+    let mut faults = Random::new(seed ^ 0x7206_b1e5);
+    let faults = faults.chance(500_000).then_some(faults);
+    let mut run = HarshRun { random, weights, limit, lease, faults };
     world.run_until(world.setup.initial_dead + world.setup.blackout + 3 * lease)?;
     let pause = run.random.between(lease / 8, lease);
     for _ in 0..run.random.between(10, 40) {
@@ -218,10 +218,10 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
 
 impl HarshRun {
     fn step(&mut self, world: &mut World) {
-        if let Some(random) = &mut self.troubles
+        if let Some(random) = &mut self.faults
             && random.chance(250_000)
         {
-            swarm::plan_trouble(world, random, world.now);
+            swarm::plan_faults(world, random, world.now);
         }
         let all: u64 = self.weights.iter().sum();
         let mut drawn = self.random.below(all);

@@ -55,7 +55,7 @@ fn play(world: &mut World, random: &mut Random) -> Result<(), Violation> {
         if random.chance(450_000) {
             give_order(world, random);
         } else {
-            let (begin, end) = trouble(world, random);
+            let (begin, end) = fault(world, random);
             world.apply(begin);
             if random.chance(200_000) {
                 let reload = Fault::Configure(random.index(world.setup.nodes), 0);
@@ -97,7 +97,7 @@ fn give_order(world: &mut World, random: &mut Random) {
 }
 
 /// A fault on one node, and its repair.
-fn trouble(world: &World, random: &mut Random) -> (Fault, Fault) {
+fn fault(world: &World, random: &mut Random) -> (Fault, Fault) {
     let (node, group) = (random.index(world.setup.nodes), random.index(world.setup.groups));
     let tracked = |result| Fault::Tracked(node, group, result);
     let starts = |behaviour| Fault::Starts(node, group, behaviour);

@@ -47,7 +47,7 @@ struct FaultMix {
     scripts: bool,
     commands: bool,
     /// Enables failures of running services, bad conditions and maintenance.
-    troubles: bool,
+    faults: bool,
 }
 
 impl FaultMix {
@@ -62,7 +62,7 @@ impl FaultMix {
         ability: false,
         scripts: false,
         commands: false,
-        troubles: false,
+        faults: false,
     };
 
     fn draw(random: &mut Random, slow: bool) -> FaultMix {
@@ -78,7 +78,7 @@ impl FaultMix {
             // Failed starts are remembered for minutes, too slow to simulate with fast heartbeats.
             scripts: half() && slow,
             commands: half(),
-            troubles: false,
+            faults: false,
         }
     }
 }
@@ -247,12 +247,12 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     if !majority {
         plan_one_way_failure(world, &mut Random::new(seed ^ 0xdeaf), fault_period);
     }
-    let mut troubles = Random::new(seed ^ 0x7206_b1e5);
-    if troubles.chance(500_000) {
-        mix.troubles = true;
-        for _ in 0..troubles.between(1, 6) {
-            let at = troubles.between(0, fault_period);
-            plan_trouble(world, &mut troubles, at);
+    let mut faults = Random::new(seed ^ 0x7206_b1e5);
+    if faults.chance(500_000) {
+        mix.faults = true;
+        for _ in 0..faults.between(1, 6) {
+            let at = faults.between(0, fault_period);
+            plan_faults(world, &mut faults, at);
         }
     }
     world.run_until(fault_period + 4 * unit)?;
@@ -321,8 +321,8 @@ fn settle_bound(setup: &Setup, mix: &FaultMix) -> u64 {
     // Allow for the retry delay of a failed start or a blocked stop.
     let failed = if mix.scripts { 310 * SECOND } else { 0 };
     // A group returns to a node only after its failure there has expired.
-    let troubles = if mix.troubles { 2 * setup.failure_timeout } else { 0 };
-    (moves + failback + failed + troubles) * 51 / 50
+    let faults = if mix.faults { 2 * setup.failure_timeout } else { 0 };
+    (moves + failback + failed + faults) * 51 / 50
 }
 
 /// Checks that, after all repairs, every group gets exactly one owner in time.
@@ -386,7 +386,7 @@ fn plan_one_way_failure(world: &mut World, random: &mut Random, fault_period: u6
 
 /// Plans a period of service crashes, failed checks, a bad condition or maintenance, on one node or
 /// on all.
-pub(super) fn plan_trouble(world: &mut World, random: &mut Random, at: u64) {
+pub(super) fn plan_faults(world: &mut World, random: &mut Random, at: u64) {
     let (nodes, dead) = (world.setup.nodes, world.setup.dead);
     let (node, group) = (random.index(nodes), random.index(world.setup.groups));
     let end = at + random.between(dead, 3 * world.setup.failure_timeout);

@@ -40,8 +40,8 @@ pub struct CheckFinding {
     /// The last response, or the reason why there was none.
     pub text: String,
     /// Whether the last attempt passed.
-    #[serde(default)]
-    pub well: bool,
+    #[serde(rename = "well", default)]
+    pub passed: bool,
     /// Whether enough attempts have failed for the check to count as failed.
     pub failed: bool,
     /// Milliseconds since the first of the current failed attempts began.

@@ -1,7 +1,7 @@
 //! The client side of the control socket.
 use super::protocol::{ControlReply, ControlRequest, Order, REPLY_MAX, TOO_MANY};
 use super::report::Report;
-use super::web::DeskReport;
+use super::web::WebReport;
 use super::{ChecksReport, EventsReport, MeasuredReport, SyncSettings, UplinkSettings};
 use latido_messages::{Message, msg};
 use std::fmt;
@@ -63,7 +63,7 @@ impl ClientError {
             ClientError::Refused(reply) => {
                 let part = |text: &Option<String>| text.as_ref().map(|it| reply.messages.get(it));
                 let why = part(&reply.why).unwrap_or_else(|| msg!(client_refused));
-                let fix = part(&reply.cure).unwrap_or_else(|| msg!(client_see_log));
+                let fix = part(&reply.fix).unwrap_or_else(|| msg!(client_see_log));
                 Message::join([why, fix], "; ")
             }
         }
@@ -123,8 +123,8 @@ impl Client {
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn desk(&mut self) -> Result<DeskReport, ClientError> {
-        self.report(&ControlRequest::of(Order::Desk))
+    pub fn web(&mut self) -> Result<WebReport, ClientError> {
+        self.report(&ControlRequest::of(Order::Web))
     }
 
     /// Restricts the connection to what the named companion, such as `sync`, needs.

@@ -83,8 +83,8 @@ pub struct SyncReport {
     /// The number of conflict copies on this node.
     pub kept: u64,
     /// Problems that need attention, each with its fix.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub troubles: Vec<String>,
+    #[serde(rename = "troubles", skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<String>,
     /// Set if this node's files are outdated, with the reason. That lowers its rank for the group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub behind: Option<String>,
@@ -137,8 +137,8 @@ pub struct UplinksReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name_server: Option<Ipv4Addr>,
     /// Problems that need attention, each with its fix.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub troubles: Vec<String>,
+    #[serde(rename = "troubles", skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<String>,
     /// Notes on anything else that affects routing, such as a VPN, another default route or IPv6.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
@@ -195,11 +195,11 @@ impl ControlRequest {
     pub fn fitted(mut self) -> ControlRequest {
         let fits = |it: &Self| serde_json::to_vec(it).is_ok_and(|line| line.len() < REQUEST_MAX);
         while !fits(&self) {
-            let syncs = self.sync.as_mut().map(|sync| &mut sync.troubles);
-            let troubles = syncs.or(self.uplinks.as_mut().map(|uplinks| &mut uplinks.troubles));
+            let syncs = self.sync.as_mut().map(|sync| &mut sync.problems);
+            let problems = syncs.or(self.uplinks.as_mut().map(|uplinks| &mut uplinks.problems));
             if !self.messages.is_empty() {
                 self.messages = MessageTable::default();
-            } else if troubles.and_then(Vec::pop).is_none() && self.problems.pop().is_none() {
+            } else if problems.and_then(Vec::pop).is_none() && self.problems.pop().is_none() {
                 break;
             }
         }
@@ -231,14 +231,14 @@ mod tests {
     #[test]
     fn a_long_report_fits_into_a_request() {
         for (count, translated, left) in [(2, true, 2), (6, false, 6), (20, false, 8)] {
-            let mut request = ControlRequest::of(Order::Told);
-            let trouble = |label: usize| msg!(labelled, label, text = "x".repeat(4000));
-            let troubles = request.messages.add_all(&Vec::from_iter((0..count).map(trouble)));
-            request.sync = Some(SyncReport { troubles, ..SyncReport::default() });
+            let mut request = ControlRequest::of(Order::Report);
+            let problem = |label: usize| msg!(labelled, label, text = "x".repeat(4000));
+            let problems = request.messages.add_all(&Vec::from_iter((0..count).map(problem)));
+            request.sync = Some(SyncReport { problems, ..SyncReport::default() });
             let request = request.fitted();
             assert!(serde_json::to_vec(&request).expect("JSON").len() < REQUEST_MAX);
             assert_eq!(!request.messages.is_empty(), translated);
-            assert_eq!(request.sync.expect("a report").troubles.len(), left);
+            assert_eq!(request.sync.expect("a report").problems.len(), left);
         }
     }
 }

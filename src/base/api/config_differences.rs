@@ -1,7 +1,7 @@
 //! The differences between this node's configuration and another's, and the problems they cause.
 use super::report::{GroupReport, NodeReport, Report};
 use super::states::StateWord;
-use latido_config::{Cost, group_setting, resources_told};
+use latido_config::{Cost, group_setting, reported_resources};
 use latido_core::Rule;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
@@ -89,7 +89,7 @@ fn unmatched_groups(node: &NodeReport, there: bool) -> Vec<UnmatchedGroup> {
     let one = |it: &&DifferenceReport| it.here.is_none() == there && it.there.is_some() == there;
     let these = node.differences.iter().filter(one);
     let value = |it: &'_ DifferenceReport| if there { it.there.clone() } else { it.here.clone() };
-    these.filter_map(|it| resources_told(&it.what, value(it).as_deref())).collect()
+    these.filter_map(|it| reported_resources(&it.what, value(it).as_deref())).collect()
 }
 
 /// Whether `group` is known to be missing from the configuration of `node`.

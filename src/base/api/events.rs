@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
 /// The defect name for notifications that cannot be sent.
-pub const UNTOLD: &str = "notify";
+pub const UNNOTIFIED: &str = "notify";
 /// The defect name for a status page that cannot be served.
 pub const UNSERVED: &str = "page";
 /// The defect name for an expiring or expired status page certificate.

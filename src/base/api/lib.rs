@@ -61,7 +61,7 @@ pub use conditions::{ConditionReport, Quality};
 pub use config_differences::DifferenceReport;
 pub use copies::{CopyReport, file_problems};
 pub use drbd::groups_with;
-pub use events::{EXPIRING, EventsReport, UNNAMED, UNSERVED, UNTOLD};
+pub use events::{EXPIRING, EventsReport, UNNAMED, UNNOTIFIED, UNSERVED};
 pub use fence::{DeviceReport, FenceReport, LastReport};
 pub use level::Level;
 pub use measured::MeasuredReport;
@@ -72,4 +72,4 @@ pub use problems::{
 };
 pub use protocol::{ControlReply, ControlRequest, Order, refusal};
 pub use span::{span, span_message};
-pub use web::DeskReport;
+pub use web::WebReport;

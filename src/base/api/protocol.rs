@@ -169,7 +169,8 @@ pub enum Order {
     /// List events; also used by the web companion.
     Events,
     /// Get the settings of the web companion.
-    Desk,
+    #[serde(rename = "desk")]
+    Web,
     /// Record a companion's event.
     Note,
     /// Get the settings of the companion `sync`.
@@ -177,7 +178,8 @@ pub enum Order {
     /// Get the settings of the companion `uplink`.
     Uplink,
     /// Store a report from the companion `sync`, `uplink` or `monitor`.
-    Told,
+    #[serde(rename = "told")]
+    Report,
     /// Use this uplink if it works; without a name, the best working one.
     UseUplink,
     /// Get the settings of the companion `monitor`.
@@ -240,11 +242,11 @@ impl Order {
             Order::Checked => "checked",
             Order::Restrict => "restrict",
             Order::Events => "events",
-            Order::Desk => "desk",
+            Order::Web => "desk",
             Order::Note => "note",
             Order::Sync => "sync",
             Order::Uplink => "uplink",
-            Order::Told => "told",
+            Order::Report => "told",
             Order::Monitor => "monitor",
             Order::UseUplink => "uplink use",
             Order::Balance => "balance status",
@@ -272,8 +274,8 @@ pub struct ControlReply {
     pub why: Option<String>,
     /// The suggested fix for a refusal. After a reload: the warnings with their fixes, one on each
     /// line.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cure: Option<String>,
+    #[serde(rename = "cure", default, skip_serializing_if = "Option::is_none")]
+    pub fix: Option<String>,
     /// A description of what was done.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
@@ -307,16 +309,16 @@ impl ControlReply {
 
     /// Returns the reason and the fix of a refusal as one message.
     pub fn refusal(&self) -> Message {
-        let parts = [&self.why, &self.cure].into_iter().flatten().filter(|it| !it.is_empty());
+        let parts = [&self.why, &self.fix].into_iter().flatten().filter(|it| !it.is_empty());
         Message::join(parts.map(|text| self.messages.get(text)), "; ")
     }
 
     /// Like [`refused`](Self::refused), but in English only, for replies that are read by programs.
-    pub fn no(why: impl Into<String>, cure: impl Into<String>) -> ControlReply {
+    pub fn no(why: impl Into<String>, fix: impl Into<String>) -> ControlReply {
         ControlReply {
             ok: false,
             why: Some(why.into()),
-            cure: Some(cure.into()),
+            fix: Some(fix.into()),
             ..ControlReply::default()
         }
     }
@@ -348,8 +350,8 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::WatchdogTest | Order::WatchdogResume => None,
         Order::Condition | Order::Maintenance | Order::RestartResource => None,
         Order::ClearResource | Order::Checks | Order::Checked | Order::Restrict => None,
-        Order::Events | Order::Desk | Order::Note | Order::Monitor => None,
-        Order::Sync | Order::Uplink | Order::Told | Order::UseUplink => None,
+        Order::Events | Order::Web | Order::Note | Order::Monitor => None,
+        Order::Sync | Order::Uplink | Order::Report | Order::UseUplink => None,
         Order::Balance | Order::Drain | Order::Enable | Order::Drill => None,
         Order::AllChecks | Order::ServerChecked | Order::Tracked | Order::Warn => None,
         Order::Tickle | Order::TickleNews | Order::PeerProblems => None,
@@ -493,11 +495,11 @@ mod tests {
             r#"{"command":"stop-group"}"#,
         ] {
             let answer = ask(line).expect_err(line);
-            assert!(!answer.ok && answer.why.is_some() && answer.cure.is_some(), "{line}");
+            assert!(!answer.ok && answer.why.is_some() && answer.fix.is_some(), "{line}");
         }
         let answer = ask(r#"{"command":"takeover","groups":["ftp","mail"]}"#).expect_err("unknown");
         assert_eq!(answer.why.as_deref(), Some("group mail does not exist"));
-        assert_eq!(answer.cure.as_deref(), Some("the groups are: ftp, web"));
+        assert_eq!(answer.fix.as_deref(), Some("the groups are: ftp, web"));
     }
 
     #[test]
@@ -505,7 +507,7 @@ mod tests {
         let answer = refusal(Refusal::NobodyToTake(GroupId::default()), &names());
         assert_eq!(answer.why.as_deref(), Some("no other node can take over ftp"));
         let answer = refusal(Refusal::Blocked(GroupId::default()), &names());
-        assert!(answer.cure.is_some_and(|cure| cure.contains("failback --group ftp")));
+        assert!(answer.fix.is_some_and(|fix| fix.contains("failback --group ftp")));
     }
 
     #[test]

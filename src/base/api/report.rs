@@ -41,7 +41,8 @@ pub struct Report {
     /// When another machine last sent a frame under this node's name, if within the last hour.
     pub namesake: Option<String>,
     /// The error that prevents writing a log file, if any.
-    pub log_trouble: Option<String>,
+    #[serde(rename = "log_trouble")]
+    pub log_problem: Option<String>,
     /// Problems that need attention, most urgent first, each with its fix.
     pub problems: Vec<String>,
     /// The same with their codes, and the problems that are unknown. `None` until
@@ -408,8 +409,8 @@ pub struct CheckReport {
     /// Whether it passed.
     pub ok: bool,
     /// What is checked, such as `smtp 192.168.0.20:25`.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub question: String,
+    #[serde(rename = "question", skip_serializing_if = "String::is_empty")]
+    pub kind: String,
     /// The latest response times in microseconds, oldest first; `None` for a failed check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub times_us: Vec<Option<u32>>,

@@ -54,7 +54,7 @@ pub fn expiring_certificates(group: &GroupReport) -> impl Iterator<Item = (&Chec
             0..CERTIFICATE_WARNING_DAYS => days.to_argument(),
             _ => return None,
         };
-        let (resource, question) = (format!("{}/{}", group.name, resource.name), &check.question);
-        Some((check, msg!(resource_problem_certificate, resource, question, days)))
+        let (resource, kind) = (format!("{}/{}", group.name, resource.name), &check.kind);
+        Some((check, msg!(resource_problem_certificate, resource, question = kind, days)))
     })
 }

@@ -368,7 +368,7 @@ words!(UplinkState {
     Unknown => "unknown",
 });
 words!(ServiceHealth {
-    Well => "well",
+    Healthy => "well",
     Failing => "failing",
     Untested => "untested",
     Unknown => "unknown",

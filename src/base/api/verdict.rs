@@ -10,7 +10,7 @@ use latido_messages::{Message, msg};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VerdictLevel {
     /// Nothing needs attention.
-    Well,
+    Healthy,
     /// All groups are served, but something needs attention.
     Warning,
     /// Clients are without service, or may lose data.
@@ -27,12 +27,12 @@ pub struct Verdict {
 }
 
 /// The verdict on `groups`. `is_blocked`: a node has a problem that leaves clients without service.
-/// `is_well`: no node has any problem.
+/// `is_healthy`: no node has any problem.
 pub fn verdict<'a>(
     status: &Report,
     groups: impl Iterator<Item = &'a GroupReport> + Clone,
     is_blocked: bool,
-    is_well: bool,
+    is_healthy: bool,
 ) -> Verdict {
     match unserved(status, groups) {
         Some(verdict) if verdict.level == VerdictLevel::Alarm || !is_blocked => return verdict,
@@ -45,13 +45,16 @@ pub fn verdict<'a>(
     let voters = status.nodes.iter().chain(&status.witnesses).filter(|node| !node.me);
     let missing = voters.filter(|node| node.state.known().is_some_and(away));
     let nodes: Vec<&str> = missing.map(|node| node.name.as_str()).collect();
-    let message = match (status.ready, is_well, nodes.is_empty()) {
+    let message = match (status.ready, is_healthy, nodes.is_empty()) {
         (false, ..) => msg!(page_waits, node = status.node),
         (_, true, _) => msg!(page_all_well),
         (.., true) => msg!(page_attention),
         (.., false) => msg!(page_missing, nodes),
     };
-    Verdict { level: if is_well { VerdictLevel::Well } else { VerdictLevel::Warning }, message }
+    Verdict {
+        level: if is_healthy { VerdictLevel::Healthy } else { VerdictLevel::Warning },
+        message,
+    }
 }
 
 /// The verdict about unserved groups, or `None` if all are serving or deliberately stopped.

@@ -65,7 +65,8 @@ pub struct WatchesReport {
     /// The first few unattended services, each as `WATCH/SERVICE`.
     pub first: Vec<String>,
     /// Problems of the monitoring itself and expiring certificates, each with its remedy.
-    pub troubles: Vec<String>,
+    #[serde(rename = "troubles")]
+    pub problems: Vec<String>,
     /// The translatable messages for the text fields.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub messages: MessageTable,
@@ -86,7 +87,8 @@ pub struct Overview {
     /// The last alerts, newest first.
     pub history: Vec<PastAlert>,
     /// Problems of the monitoring itself and expiring certificates, each with its remedy.
-    pub troubles: Vec<String>,
+    #[serde(rename = "troubles")]
+    pub problems: Vec<String>,
     /// The translatable messages for the text fields.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub messages: MessageTable,
@@ -112,7 +114,7 @@ pub struct WatchReport {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServiceHealth {
     /// The check passes.
-    Well,
+    Healthy,
     /// The check fails on at least one host.
     Failing,
     /// Not checked yet.
@@ -207,8 +209,8 @@ impl WatchesReport {
         let names =
             self.first.join(", ") + &if more > 0 { format!(" (+{more})") } else { String::new() };
         let failing = (self.unattended > 0).then(|| msg!(watch_services_fail, names));
-        let troubles = self.troubles.iter().map(|text| self.messages.get(text));
-        failing.into_iter().chain(troubles).collect()
+        let problems = self.problems.iter().map(|text| self.messages.get(text));
+        failing.into_iter().chain(problems).collect()
     }
 }
 

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 /// socket.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct DeskReport {
+pub struct WebReport {
     /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
     /// The cluster's name.
@@ -19,7 +19,8 @@ pub struct DeskReport {
     /// All nodes, in their order of precedence for sending notifications.
     pub nodes: Vec<String>,
     /// The configuration of the page, metrics, notifications and dynamic DNS.
-    pub desk: WebConfig,
+    #[serde(rename = "desk")]
+    pub web: WebConfig,
     /// Numbered keys with which the web companions authenticate each other; the first is the active
     /// key.
     pub keys: Vec<(u8, [u8; 32])>,
@@ -32,14 +33,15 @@ pub struct DeskReport {
     /// Whether this node watches any services.
     pub watches: bool,
     /// Read errors, each with its fix.
-    pub troubles: Vec<String>,
+    #[serde(rename = "troubles")]
+    pub problems: Vec<String>,
     /// Why the page's certificate or its key could not be read.
     pub certificate_error: Option<Message>,
     /// The message id and arguments of each text in this report, for translation.
     pub messages: MessageTable,
 }
 
-impl std::fmt::Debug for DeskReport {
+impl std::fmt::Debug for WebReport {
     /// Omits the secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "DeskReport({}, {})", self.cluster, self.node)

@@ -34,8 +34,8 @@ pub fn read(path: &Path, cluster: &str, report: &mut Diagnostics) -> Option<Clus
         Ok(content) => content,
         Err(message) => {
             let file = report.file(path, "");
-            let cure = "write `auth 1` and `1 sha1 SECRET` into it on both nodes, and chmod 600 it";
-            report.error(At::file(file), message, cure);
+            let fix = "write `auth 1` and `1 sha1 SECRET` into it on both nodes, and chmod 600 it";
+            report.error(At::file(file), message, fix);
             return None;
         }
     };
@@ -209,8 +209,8 @@ fn read_key(
         }
         _ => {
             let message = format!("key {id}: unknown method `{method}`");
-            let cure = did_you_mean(method, &METHODS, "the methods are sha1, md5 and crc");
-            report.error(at, message, cure);
+            let fix = did_you_mean(method, &METHODS, "the methods are sha1, md5 and crc");
+            report.error(at, message, fix);
             None
         }
     }
@@ -223,14 +223,14 @@ fn check_secret(id: u8, secret: &[u8], more: bool, at: At, report: &mut Diagnost
     }
     if !secret.is_ascii() {
         let message = format!("key {id}: the secret is not ASCII; its raw bytes are used");
-        let cure = "copy the file between nodes instead of typing it: a different encoding \
+        let fix = "copy the file between nodes instead of typing it: a different encoding \
                     changes the secret";
         let hidden = String::from_utf8_lossy(secret).chars().find_map(characters::hidden);
         let message = match hidden {
             Some(name) => format!("{message}; {name} is hidden in it"),
             None => message,
         };
-        report.warning(at, message, cure);
+        report.warning(at, message, fix);
     }
     if secret.len() < SECRET_MIN {
         let message = format!("key {id}: a secret of {} bytes can be guessed", secret.len());
@@ -262,8 +262,8 @@ fn choose(
     if matches!(sending.method, AuthMethod::Crc) {
         let message = "unauthenticated: crc is only a checksum; anyone who can send to these \
                        links can take over the cluster";
-        let cure = format!("write `{active} sha1 SECRET` instead, on both nodes");
-        report.warning(sending.at, message, cure);
+        let fix = format!("write `{active} sha1 SECRET` instead, on both nodes");
+        report.warning(sending.at, message, fix);
         return Some(unauthenticated());
     }
     let mut accepted = Vec::new();

@@ -119,7 +119,7 @@ pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
         hooks: raw.hooks,
         programs: raw.programs,
         environment: raw.environment,
-        desk: raw.desk,
+        web: raw.web,
         syncs: raw.syncs,
         volumes: raw.volumes,
         uplinks: raw.uplinks,
@@ -180,8 +180,8 @@ fn check_nodes(raw: &Raw, report: &mut Diagnostics) {
                 voters - 1
             );
             let add = if voters == VOTERS_MAX { "" } else { "add or " };
-            let cure = format!("{add}remove one to get an odd number");
-            report.warning(at, message, cure);
+            let fix = format!("{add}remove one to get an odd number");
+            report.warning(at, message, fix);
         }
         2..=VOTERS_MAX => {}
         _ => report.error(at, format!("{count} nodes: the limit is {VOTERS_MAX}"), "remove some"),
@@ -192,8 +192,8 @@ fn check_witnesses(raw: &Raw, report: &mut Diagnostics) {
     for (index, witness) in raw.witnesses.iter().enumerate() {
         let name = &witness.value;
         if raw.nodes.iter().any(|node| node.value == *name) {
-            let cure = "give the witness a different name: a node already has a vote";
-            report.error(witness.at, format!("{name} is a node"), cure);
+            let fix = "give the witness a different name: a node already has a vote";
+            report.error(witness.at, format!("{name} is a node"), fix);
         }
         if raw.witnesses[..index].iter().any(|other| other.value == *name) {
             report.error(witness.at, format!("witness {name} appears twice"), "list it once");
@@ -226,8 +226,8 @@ fn check_timing(timing: &RawTiming, report: &mut Diagnostics) {
             show(dead.value),
             show(interval.value)
         );
-        let cure = format!("use dead = {} or more", show(interval.value * 5));
-        report.error(dead.at, message, cure);
+        let fix = format!("use dead = {} or more", show(interval.value * 5));
+        report.error(dead.at, message, fix);
     } else if dead.value < interval.value * 5 {
         let intervals = dead.value.as_secs_f64() / interval.value.as_secs_f64();
         let message = format!(
@@ -236,8 +236,8 @@ fn check_timing(timing: &RawTiming, report: &mut Diagnostics) {
             show(dead.value),
             (intervals.ceil() as u64).saturating_sub(1)
         );
-        let cure = format!("use {} or more, or a shorter interval", show(interval.value * 5));
-        report.warning(dead.at, message, cure);
+        let fix = format!("use {} or more, or a shorter interval", show(interval.value * 5));
+        report.warning(dead.at, message, fix);
     }
     if warn.value <= interval.value || warn.value >= dead.value {
         let message = format!(
@@ -281,13 +281,13 @@ fn check_wires(raw: &Raw, report: &mut Diagnostics) {
 fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
     let media = &raw.links;
     if media.is_empty() && !raw.links_unread {
-        let cure = match raw.source {
+        let fix = match raw.source {
             ConfigSource::Latido(_) => {
                 "add `[[link]]` with `udp = \"broadcast\"` and `interface = \"eth0\"`"
             }
             _ => "add a line such as `bcast eth0` or `serial /dev/ttyS0`",
         };
-        report.error(raw.whole, "no links: the nodes cannot communicate", cure);
+        report.error(raw.whole, "no links: the nodes cannot communicate", fix);
     }
     if let Some(extra) = media.get(LINKS_MAX) {
         let message = format!("{} links: the limit is {LINKS_MAX}", media.len());
@@ -314,8 +314,8 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
         };
         let message =
             format!("a single path: all heartbeats use {}; if it fails, {cost}", first.display());
-        let cure = "add an independent link: a crossover cable or a null-modem cable";
-        report.warning(media[0].at, message, cure);
+        let fix = "add an independent link: a crossover cable or a null-modem cable";
+        report.warning(media[0].at, message, fix);
     }
     let mut links = name_links(media.iter().map(|link| &link.value));
     for (link, written) in links.iter_mut().zip(media) {
@@ -396,8 +396,8 @@ fn check_groups(raw: &Raw, report: &mut Diagnostics) {
     let groups = &raw.groups;
     // Groups that could not be read have already been reported.
     if groups.is_empty() && report.errors() == 0 {
-        let cure = "add `[[group]]` to latido.toml, or a line to haresources";
-        report.warning(raw.whole, "no groups: there is nothing to take over", cure);
+        let fix = "add `[[group]]` to latido.toml, or a line to haresources";
+        report.warning(raw.whole, "no groups: there is nothing to take over", fix);
     }
     if let Some(extra) = groups.get(GROUPS_MAX) {
         let message = format!("{} groups: the limit is {GROUPS_MAX}", groups.len());
@@ -413,8 +413,8 @@ fn check_groups(raw: &Raw, report: &mut Diagnostics) {
             report.error(name.at, message, "merge the two, or rename one");
         }
         if group.resources.is_empty() && group.notify.is_empty() {
-            let cure = "add `resources = [{ address = \"192.168.0.20/24\" }]`, or remove the group";
-            report.error(name.at, format!("group {} has no resources", name.value), cure);
+            let fix = "add `resources = [{ address = \"192.168.0.20/24\" }]`, or remove the group";
+            report.error(name.at, format!("group {} has no resources", name.value), fix);
         }
         if group.resources.len() > RESOURCES_MAX {
             let message = format!("more than {RESOURCES_MAX} resources in a group");
@@ -441,8 +441,8 @@ fn check_preference(group: &RawGroup, nodes: &[Located<String>], report: &mut Di
     for (index, node) in group.prefer.iter().enumerate() {
         if !known.contains(&node.value.as_str()) {
             let all = format!("write one of the nodes: {}", known.join(", "));
-            let cure = did_you_mean(&node.value, &known, &all);
-            report.error(node.at, format!("unknown node {}", node.value), cure);
+            let fix = did_you_mean(&node.value, &known, &all);
+            report.error(node.at, format!("unknown node {}", node.value), fix);
         }
         if group.prefer[..index].iter().any(|other| other.value == node.value) {
             report.error(node.at, format!("{} appears twice", node.value), "list it once");
@@ -460,13 +460,13 @@ fn check_preference(group: &RawGroup, nodes: &[Located<String>], report: &mut Di
 
 fn check_address(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     if let Some(why) = unusable(address.address, address.prefix) {
-        let cure = match hosts(address.address, address.prefix) {
+        let fix = match hosts(address.address, address.prefix) {
             Some((first, last)) => {
                 format!("choose an unused address from {first} to {last}")
             }
             None => "give the address that clients use, such as 192.168.0.20/24".to_string(),
         };
-        report.error(at, format!("{} {why}", address.address), cure);
+        report.error(at, format!("{} {why}", address.address), fix);
     }
     if let Some(label) = &address.label {
         if label.contains(|c: char| c.is_whitespace() || c.is_control() || c == '/') {
@@ -512,11 +512,11 @@ fn check_colons(label: &str, at: At, report: &mut Diagnostics) {
         }
         after if rest.starts_with(':') => {
             let message = format!("`{label}` is treated as a label, although it has two colons");
-            let cure = format!(
+            let fix = format!(
                 "if {after} is a resource, write it separately: `{device} {after}`; a label has \
                  one colon: `{device}:{after}`"
             );
-            report.warning(at, message, cure);
+            report.warning(at, message, fix);
         }
         _ => {}
     }
@@ -535,13 +535,13 @@ fn check_broadcast(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     }
     let message = format!("{broadcast} is not the broadcast address of {own}/{bits}");
     // If several prefix lengths fit, prefer /24.
-    let cure = match [24].into_iter().chain(1..=30).find(|bits| of(*bits) == broadcast) {
+    let fix = match [24].into_iter().chain(1..=30).find(|bits| of(*bits) == broadcast) {
         Some(fits) => {
             format!("did you mean {own}/{fits}? Use the interface's netmask: see `ip address`")
         }
         None => format!("omit it: the netmask implies {}", of(bits)),
     };
-    report.warning(at, message, cure);
+    report.warning(at, message, fix);
 }
 
 /// Reports a resource that duplicates one in `seen`. A duplicate address is an error, and a service
@@ -572,8 +572,8 @@ fn check_unique(
     match resource.kind {
         ResourceSpec::Address(_) | ResourceSpec::Compose(_) => {
             let message = format!("{name} already belongs to group {owner} (line {line})");
-            let cure = "a Compose file or an address can be in only one group";
-            report.error(resource.at, message, cure);
+            let fix = "a Compose file or an address can be in only one group";
+            report.error(resource.at, message, fix);
         }
         // Heartbeat configurations are exempt, for compatibility.
         ResourceSpec::Mount(_) | ResourceSpec::Drbd(_)
@@ -581,8 +581,8 @@ fn check_unique(
         {
             let message =
                 format!("{name}: its disk already belongs to group {owner} (line {line})");
-            let cure = "two nodes writing to one disk corrupt it: put both in one group";
-            report.error(resource.at, message, cure);
+            let fix = "two nodes writing to one disk corrupt it: put both in one group";
+            report.error(resource.at, message, fix);
         }
         _ if group == *other => {
             let message = format!("{name} is in this group twice (line {line})");
@@ -590,9 +590,9 @@ fn check_unique(
         }
         _ => {
             let message = format!("{name} is also in group {owner} (line {line})");
-            let cure = "on a node that runs both groups, stopping either one stops this resource: \
+            let fix = "on a node that runs both groups, stopping either one stops this resource: \
                         put both addresses in one group";
-            report.warning(resource.at, message, cure);
+            report.warning(resource.at, message, fix);
         }
     }
 }

@@ -12,7 +12,8 @@ pub const EACH_PORT: &str = "{port}";
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Check {
     /// The check's type and target.
-    pub question: CheckKind,
+    #[serde(rename = "question")]
+    pub kind: CheckKind,
     /// The interval between runs.
     pub every: Duration,
     /// The timeout of one run.
@@ -176,12 +177,12 @@ impl Protocol {
 
 impl Check {
     /// A check with the default interval, timeout and thresholds.
-    pub fn new(question: CheckKind) -> Check {
+    pub fn new(kind: CheckKind) -> Check {
         // Give SMTP longer: Postfix's postscreen(8) delays the end of its greeting by 6 s.
-        let is_smtp = matches!(question, CheckKind::Service { protocol: Protocol::Smtp, .. });
+        let is_smtp = matches!(kind, CheckKind::Service { protocol: Protocol::Smtp, .. });
         let timeout = Duration::from_secs(if is_smtp { 10 } else { 5 });
         let every = Duration::from_secs(10);
-        Check { question, every, timeout, rise: 1, fall: 2, options: CheckOptions::default() }
+        Check { kind, every, timeout, rise: 1, fall: 2, options: CheckOptions::default() }
     }
 
     /// The check with `{host}` and `{port}` replaced. Port 0 stands for `{port}`.
@@ -192,7 +193,7 @@ impl Check {
             number.iter().for_each(|port| *text = text.replace(EACH_PORT, &port.to_string()));
         };
         let mut check = self.clone();
-        match &mut check.question {
+        match &mut check.kind {
             CheckKind::Service { host, port, .. } | CheckKind::Dns { host, port, .. } => {
                 fill(host, name);
                 *port = number.filter(|_| *port == 0).unwrap_or(*port);
@@ -216,13 +217,13 @@ impl Check {
 
     /// The check's entries in `latido.toml`, without default values.
     pub(super) fn table(&self) -> TomlEntries {
-        self.changes_from(&Check::new(self.question.clone()))
+        self.changes_from(&Check::new(self.kind.clone()))
     }
 
     /// Like `table`, with the defaults taken from `usual`.
     pub(super) fn changes_from(&self, usual: &Check) -> TomlEntries {
         let options = &self.options;
-        self.question
+        self.kind
             .fields()
             .optional("send", options.send.as_ref())
             .optional("host", options.host.as_ref())

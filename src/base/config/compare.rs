@@ -194,7 +194,7 @@ pub struct Disagreement {
     /// The setting, with both values and their files.
     pub what: String,
     /// How to fix it.
-    pub cure: String,
+    pub fix: String,
 }
 
 /// Lists the differences between two nodes' configurations, one per line. Empty if they are
@@ -209,9 +209,9 @@ pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
     let theirs = b.agreed();
     let heartbeat = a.source.is_heartbeat() && b.source.is_heartbeat();
     let mut found = Vec::new();
-    let mut say = |what: String, cure: &str| {
-        let cure = if heartbeat { cure } else { "use the same latido.toml on both nodes" };
-        found.push(Disagreement { what, cure: cure.to_owned() });
+    let mut say = |what: String, fix: &str| {
+        let fix = if heartbeat { fix } else { "use the same latido.toml on both nodes" };
+        found.push(Disagreement { what, fix: fix.to_owned() });
     };
     for (setting, value) in a.agreed() {
         // A Heartbeat cluster is named after its nodes, which are compared separately.
@@ -228,7 +228,7 @@ pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
                 }
                 false => format!("{what}: `{value}` in {here}, but `{other}` in {there}"),
             };
-            say(line, heartbeats_cure(setting));
+            say(line, heartbeats_fix(setting));
         }
     }
     if another_order(a, b) {
@@ -249,7 +249,7 @@ pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
 }
 
 /// The fix for a setting that differs between two Heartbeat configurations.
-fn heartbeats_cure(setting: Setting<'_>) -> &'static str {
+fn heartbeats_fix(setting: Setting<'_>) -> &'static str {
     match setting {
         Setting::Nodes => {
             "write the same `node` lines in ha.cf of both nodes: each name as `uname -n` prints \
@@ -280,8 +280,8 @@ fn other_keys(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
             let (one, two) = (one.source.path().display(), two.source.path().display());
             let what = format!("keys: {two} does not accept the active key of {one}");
             let file = if heartbeat { "authkeys" } else { "the key file" };
-            let cure = format!("copy {file} from one node to the other, keeping mode 0600");
-            found.push(Disagreement { what, cure });
+            let fix = format!("copy {file} from one node to the other, keeping mode 0600");
+            found.push(Disagreement { what, fix });
         }
     }
     found

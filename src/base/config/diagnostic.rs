@@ -50,7 +50,7 @@ pub struct Diagnostic {
     /// What is wrong.
     pub message: String,
     /// The suggested fix, which may be empty.
-    pub cure: String,
+    pub fix: String,
     /// No node can serve the affected group. The daemon treats this as a warning and serves the
     /// other groups; `latido check` shows it as an error.
     pub stops_group: bool,
@@ -58,7 +58,7 @@ pub struct Diagnostic {
 
 impl Diagnostic {
     /// A diagnostic without a line.
-    pub fn whole(severity: Severity, file: &Path, message: &str, cure: &str) -> Self {
+    pub fn whole(severity: Severity, file: &Path, message: &str, fix: &str) -> Self {
         Diagnostic {
             severity,
             file: file.to_path_buf(),
@@ -67,7 +67,7 @@ impl Diagnostic {
             length: 0,
             source: String::new(),
             message: message.to_string(),
-            cure: cure.to_string(),
+            fix: fix.to_string(),
             stops_group: false,
         }
     }
@@ -92,8 +92,8 @@ impl Diagnostic {
                 .annotation(AnnotationKind::Primary.span(start..end));
             group = level.primary_title(self.message.as_str()).element(snippet);
         }
-        if !self.cure.is_empty() {
-            group = group.element(Level::HELP.message(self.cure.as_str()));
+        if !self.fix.is_empty() {
+            group = group.element(Level::HELP.message(self.fix.as_str()));
         }
         renderer.render(&[group])
     }
@@ -117,7 +117,7 @@ impl Diagnostic {
             "column": self.column,
             "source": self.source,
             "message": self.message,
-            "cure": self.cure,
+            "cure": self.fix,
         })
     }
 }
@@ -130,8 +130,8 @@ impl std::fmt::Display for Diagnostic {
             write!(f, "{}:{}:", self.line, self.column)?;
         }
         write!(f, " {}", self.message)?;
-        if !self.cure.is_empty() {
-            write!(f, "; {}", self.cure)?;
+        if !self.fix.is_empty() {
+            write!(f, "; {}", self.fix)?;
         }
         Ok(())
     }
@@ -253,30 +253,25 @@ impl Diagnostics {
     }
 
     /// Reports an error with its fix.
-    pub fn error(&mut self, at: At, message: impl Into<String>, cure: impl Into<String>) {
-        self.add((Severity::Error, false), at, message.into(), cure.into());
+    pub fn error(&mut self, at: At, message: impl Into<String>, fix: impl Into<String>) {
+        self.add((Severity::Error, false), at, message.into(), fix.into());
     }
 
     /// Reports a warning with its fix.
-    pub fn warning(&mut self, at: At, message: impl Into<String>, cure: impl Into<String>) {
-        self.add((Severity::Warning, false), at, message.into(), cure.into());
+    pub fn warning(&mut self, at: At, message: impl Into<String>, fix: impl Into<String>) {
+        self.add((Severity::Warning, false), at, message.into(), fix.into());
     }
 
     /// Reports a warning with [`Diagnostic::stops_group`] set.
-    pub fn stops_group(
-        &mut self,
-        at: At,
-        message: impl std::fmt::Display,
-        cure: impl Into<String>,
-    ) {
+    pub fn stops_group(&mut self, at: At, message: impl std::fmt::Display, fix: impl Into<String>) {
         let message = format!("{message}: no node can serve this group");
-        self.add((Severity::Warning, true), at, message, cure.into());
+        self.add((Severity::Warning, true), at, message, fix.into());
     }
 
     /// Reports a warning even if the limit on diagnostics has been reached.
-    pub fn essential_warning(&mut self, at: At, message: &str, cure: &str) {
+    pub fn essential_warning(&mut self, at: At, message: &str, fix: &str) {
         let others = std::mem::take(&mut self.items);
-        self.warning(at, message, cure);
+        self.warning(at, message, fix);
         self.items.extend(others);
     }
 
@@ -322,13 +317,13 @@ impl Diagnostics {
         self.items.sort_by_key(|(at, found)| (at.file, !found.is_error(), at.span));
         if let Some((_, last)) = self.items.last_mut().filter(|_| self.omitted > 0) {
             let more = self.omitted;
-            last.cure += &format!(" ({more} more are not shown until these are corrected)");
+            last.fix += &format!(" ({more} more are not shown until these are corrected)");
         }
         self.items.into_iter().map(|item| item.1).collect()
     }
 
     /// Adds a diagnostic. `weight`: the severity, and [`Diagnostic::stops_group`].
-    fn add(&mut self, weight: (Severity, bool), at: At, message: String, cure: String) {
+    fn add(&mut self, weight: (Severity, bool), at: At, message: String, fix: String) {
         let (severity, stops_group) = weight;
         let is_error = severity == Severity::Error;
         if is_error {
@@ -347,14 +342,14 @@ impl Diagnostics {
         let written: String = source.chars().skip(column.saturating_sub(1)).take(length).collect();
         let written = written.trim_matches(['"', '\'']);
         let why = characters::explain(written).or_else(|| values::explain_zeros(written));
-        let cure = match why {
+        let fix = match why {
             Some(why) if (is_error || stops_group) && message.contains(written) => {
-                if cure.is_empty() { why } else { format!("{why}; {cure}") }
+                if fix.is_empty() { why } else { format!("{why}; {fix}") }
             }
-            _ => cure,
+            _ => fix,
         };
         let mut found =
-            Diagnostic { severity, file, line, column, length, source, message, cure, stops_group };
+            Diagnostic { severity, file, line, column, length, source, message, fix, stops_group };
         self.redact(at, &mut found);
         if !self.items.iter().any(|(_, known)| *known == found) {
             self.items.push((at, found));
@@ -378,7 +373,7 @@ impl Diagnostics {
         // The line may have been cut off in the middle of a secret.
         found.source = secrets.mask(start, &format!("{}…", found.source));
         found.source.pop();
-        (found.message, found.cure) = (secrets.hide(&found.message), secrets.hide(&found.cure));
+        (found.message, found.fix) = (secrets.hide(&found.message), secrets.hide(&found.fix));
     }
 
     /// Returns the line number, column, length in characters and source line of `at`.
@@ -461,6 +456,6 @@ mod tests {
         let items = report.finish();
         assert_eq!(items.len(), DIAGNOSTICS_MAX + 1);
         assert!(items.iter().any(|item| item.message == "the reason"));
-        assert!(items[DIAGNOSTICS_MAX].cure.contains("10 more are not shown"));
+        assert!(items[DIAGNOSTICS_MAX].fix.contains("10 more are not shown"));
     }
 }

@@ -308,12 +308,12 @@ pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
     let errors = fencing.unread || report.errors() > before;
     let without = |node: &&&str| !fencing.devices.iter().any(|device| device.switches(node));
     let without: Vec<&str> = known.iter().filter(without).copied().collect();
-    let cure = "add a [[fence]] table with its `node` (docs/fencing.md)";
+    let fix = "add a [[fence]] table with its `node` (docs/fencing.md)";
     match raw.rule {
         Rule::Fencing if !errors => {
             for node in &without {
                 let message = format!("node {node} has no fence device");
-                report.error(fencing.rule_at, message, cure);
+                report.error(fencing.rule_at, message, fix);
             }
             if without.is_empty() {
                 check_delay(raw, report);
@@ -335,14 +335,14 @@ pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
     match raw.stop_failure {
         StopFailure::Reset if fencing.own.is_none() && raw.watchdog.is_none() => {
             let message = "stop_failure = \"reset\", but no reset method is configured";
-            let cure = "add `[watchdog]`, or `[self_fence]` with a command such as \
+            let fix = "add `[watchdog]`, or `[self_fence]` with a command such as \
                         `[\"/sbin/reboot\", \"-f\", \"-n\"]`";
-            report.error(fencing.stop_failure_at, message, cure);
+            report.error(fencing.stop_failure_at, message, fix);
         }
         StopFailure::Fence if raw.rule != Rule::Fencing => {
             let message = "stop_failure = \"fence\" requires the rule fencing";
-            let cure = "write \"reset\" (this machine resets itself) or \"block\"";
-            report.error(fencing.stop_failure_at, message, cure);
+            let fix = "write \"reset\" (this machine resets itself) or \"block\"";
+            report.error(fencing.stop_failure_at, message, fix);
         }
         _ => {}
     }
@@ -358,8 +358,8 @@ fn check_device(raw: &RawDevice, known: &[&str], witnesses: &[&str], report: &mu
     for (index, node) in raw.nodes.iter().enumerate() {
         if !known.contains(&node.value.as_str()) {
             let all = format!("write one of the nodes: {}", known.join(", "));
-            let cure = did_you_mean(&node.value, known, &all);
-            report.error(node.at, format!("unknown node {}", node.value), cure);
+            let fix = did_you_mean(&node.value, known, &all);
+            report.error(node.at, format!("unknown node {}", node.value), fix);
         }
         if raw.nodes[..index].iter().any(|other| other.value == node.value) {
             report.error(node.at, format!("{} appears twice", node.value), "list it once");
@@ -395,8 +395,8 @@ fn check_witness(
             [] => "add `[[witness]]` with its `name` (docs/witness-board.md)".to_owned(),
             all => format!("write one of the witnesses: {}", all.join(", ")),
         };
-        let cure = did_you_mean(name, witnesses, &all);
-        report.error(raw.at, format!("unknown witness {name}"), cure);
+        let fix = did_you_mean(name, witnesses, &all);
+        report.error(raw.at, format!("unknown witness {name}"), fix);
     }
     if nodes.len() > RELAYS {
         let message = format!("a witness has relays for {RELAYS} nodes, not for {}", nodes.len());
@@ -407,8 +407,8 @@ fn check_witness(
             "the timeout ({}) expires before a witness can confirm power-off",
             format_duration(raw.device.timeout)
         );
-        let cure = format!("set `timeout` to {} or more", format_duration(WITNESS_TAKES));
-        report.error(raw.at, message, cure);
+        let fix = format!("set `timeout` to {} or more", format_duration(WITNESS_TAKES));
+        report.error(raw.at, message, fix);
     }
 }
 
@@ -425,8 +425,8 @@ fn check_relay(raw: &RawDevice, relay: &Relay, report: &mut Diagnostics) {
     if relay.sense.is_none() {
         let message =
             "this relay cannot confirm power-off: switching it is assumed to cut the power";
-        let cure = "wire the node's power to a pin and set `sense` to that pin";
-        report.warning(raw.at, message, cure);
+        let fix = "wire the node's power to a pin and set `sense` to that pin";
+        report.warning(raw.at, message, fix);
     }
 }
 
@@ -439,7 +439,7 @@ fn check_delay(raw: &Raw, report: &mut Diagnostics) {
     let (least, sum) = least_delay(raw);
     let dead = raw.timing.dead.value;
     let show = format_duration;
-    let cure = format!("use {} or more, or omit it", show(least + dead));
+    let fix = format!("use {} or more, or omit it", show(least + dead));
     if delay.value <= least {
         let message = format!(
             "fence_delay ({}) must exceed the longest fencing time plus two intervals, {sum} = \
@@ -447,7 +447,7 @@ fn check_delay(raw: &Raw, report: &mut Diagnostics) {
             show(delay.value),
             show(least)
         );
-        report.error(delay.at, message, cure);
+        report.error(delay.at, message, fix);
     } else if delay.value < least + dead {
         let message = format!(
             "fence_delay ({}) is shorter than the longest fencing time plus two intervals plus \
@@ -456,7 +456,7 @@ fn check_delay(raw: &Raw, report: &mut Diagnostics) {
             show(least),
             show(dead)
         );
-        report.warning(delay.at, message, cure);
+        report.warning(delay.at, message, fix);
     }
 }
 

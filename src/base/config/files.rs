@@ -59,9 +59,9 @@ pub fn text(
     report: &mut Diagnostics,
     path: &Path,
     syntax: Syntax,
-    cure: &str,
+    fix: &str,
 ) -> Option<(usize, String)> {
-    text_up_to(report, path, FILE_MAX, syntax, cure)
+    text_up_to(report, path, FILE_MAX, syntax, fix)
 }
 
 /// Like `text`, for a file of at most `largest` bytes.
@@ -70,7 +70,7 @@ pub(super) fn text_up_to(
     path: &Path,
     largest: u64,
     syntax: Syntax,
-    cure: &str,
+    fix: &str,
 ) -> Option<(usize, String)> {
     match read_up_to(path, largest) {
         Ok(content) => {
@@ -78,13 +78,13 @@ pub(super) fn text_up_to(
             let file = report.file(path, &text);
             say_converted(report, file, &content);
             if text.trim().is_empty() {
-                report.warning(At::file(file), "the file is empty", cure);
+                report.warning(At::file(file), "the file is empty", fix);
             }
             Some((file, plain(report, file, &text, syntax)))
         }
         Err(message) => {
             let file = report.file(path, "");
-            report.error(At::file(file), message, cure);
+            report.error(At::file(file), message, fix);
             None
         }
     }
@@ -93,11 +93,11 @@ pub(super) fn text_up_to(
 /// Warns if the file is encoded as UTF-16, which Latido can read but other programs may not.
 pub fn say_converted(report: &mut Diagnostics, file: usize, content: &Content) {
     if content.converted {
-        let cure = "save it as UTF-8: other programs cannot read it";
+        let fix = "save it as UTF-8: other programs cannot read it";
         report.warning(
             At::file(file),
             "the file is saved as UTF-16 (Notepad calls that Unicode)",
-            cure,
+            fix,
         );
     }
 }
@@ -123,8 +123,8 @@ pub fn plain(report: &mut Diagnostics, file: usize, text: &str, syntax: Syntax) 
                 })
                 .collect();
             let message = format!("{c} is a typographic quote, as inserted by word processors");
-            let cure = format!("type straight quotes: `{}`", straight.trim());
-            report.error(At::span(file, *at, at + c.len_utf8()), message, cure);
+            let fix = format!("type straight quotes: `{}`", straight.trim());
+            report.error(At::span(file, *at, at + c.len_utf8()), message, fix);
         }
     }
     for (at, c) in &found.hidden {
@@ -135,9 +135,9 @@ pub fn plain(report: &mut Diagnostics, file: usize, text: &str, syntax: Syntax) 
                 report.warning(place, message, "delete this word and retype it");
             }
             None => {
-                let cure = "save the file as UTF-8 on every node: names in different encodings do \
+                let fix = "save the file as UTF-8 on every node: names in different encodings do \
                             not match";
-                report.warning(place, "this character is not UTF-8, probably Latin-1", cure);
+                report.warning(place, "this character is not UTF-8, probably Latin-1", fix);
             }
         }
     }

@@ -33,7 +33,7 @@ pub fn derive(secret: &[u8], cluster: &str) -> [u8; 32] {
 
 /// The key with which a cluster's web companions authenticate each other. It can decrypt their
 /// traffic, but cannot forge a heartbeat.
-pub fn desk_key(frame_key: &[u8; 32]) -> [u8; 32] {
+pub fn web_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido desk key v1", frame_key)
 }
 
@@ -118,11 +118,11 @@ pub(super) fn read_except(
             // Detect a permission error, which is expected for users other than root.
             let hidden = std::fs::File::open(path)
                 .is_err_and(|error| error.kind() == std::io::ErrorKind::PermissionDenied);
-            let cure = match hidden {
+            let fix = match hidden {
                 true => "run this as root",
                 false => "copy it from another node, or create the first one with `latido keygen`",
             };
-            report.error(At::file(file), message, cure);
+            report.error(At::file(file), message, fix);
             return None;
         }
     };
@@ -190,8 +190,8 @@ fn parse(report: &mut Diagnostics, file: usize, text: &str) -> Option<ClusterKey
     }
     match active {
         None if text.is_empty() => {
-            let cure = "copy it again, and check that the disk is not full";
-            report.error(At::file(file), "the file is empty", cure);
+            let fix = "copy it again, and check that the disk is not full";
+            report.error(At::file(file), "the file is empty", fix);
         }
         None => report.error(At::file(file), "no active key: `use N` is missing", FORM),
         Some((id, at)) if !keys.iter().any(|key| key.0 == id) => {

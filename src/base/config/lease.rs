@@ -214,8 +214,8 @@ impl NodeConfig {
                      {most}",
                     show(ungated)
                 );
-                let cure = "make sure every node has the lease gate (docs/gate.md)";
-                report.warning(limit.at, message, cure);
+                let fix = "make sure every node has the lease gate (docs/gate.md)";
+                report.warning(limit.at, message, fix);
                 continue;
             }
             let parts = match self.rule {
@@ -231,14 +231,14 @@ impl NodeConfig {
                 show(part.span),
                 part.source
             );
-            let cure = match part.name {
+            let fix = match part.name {
                 "stop" => "shorten its kill_timeout, or raise takeover_max",
                 "watchdog" => "use a shorter watchdog timeout, or raise takeover_max",
                 "delay" | "fence" => "use a faster device or fewer tries, or raise takeover_max",
                 "reset" => "use a faster reset, or raise takeover_max",
                 _ => "shorten [timing] dead and interval, or raise takeover_max",
             };
-            report.error(limit.at, message, cure);
+            report.error(limit.at, message, fix);
         }
     }
 
@@ -342,7 +342,7 @@ mod tests {
             drill: None,
             health: None,
             hooks: None,
-            desk: crate::WebConfig::default(),
+            web: crate::WebConfig::default(),
             syncs: Vec::new(),
             volumes: Vec::new(),
             uplinks: Vec::new(),

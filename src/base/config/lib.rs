@@ -82,7 +82,7 @@ pub use hooks::EVENTS;
 pub use hooks::Hooks;
 pub use identity::{HA_DIR, LATIDO_TOML, position_of};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
-pub use keys::{desk_key, monitor_key, new_key_file, random_key, sync_key, tickle_key};
+pub use keys::{monitor_key, new_key_file, random_key, sync_key, tickle_key, web_key};
 pub use latido::add_witness::add_witness;
 pub use latido::per_node::{key_file_of, per_node_value, rename_ports};
 pub use latido::witness::is_witness_file;
@@ -99,7 +99,7 @@ pub use monitoring::{Monitoring, OnFailure, Stray};
 pub use notify_programs::NotifyProgram;
 pub use outline::Cost;
 pub use outline::{
-    ConfigDifference, differences as file_differences, group_setting, identity, resources_told,
+    ConfigDifference, differences as file_differences, group_setting, identity, reported_resources,
     shown_identity,
 };
 pub use outside::{OutsideCheck, ServicePort, Transport};
@@ -190,7 +190,7 @@ pub struct NodeConfig {
     /// Additional environment variables for scripts.
     pub environment: Vec<(String, String)>,
     /// The status page, metrics and notifications.
-    pub desk: WebConfig,
+    pub web: WebConfig,
     /// Files that are synchronised between the nodes of a group.
     pub syncs: Vec<FileSync>,
     /// Volumes. Their disks and mounts are among the resources of their groups.
@@ -237,7 +237,7 @@ impl NodeConfig {
             syncs: Vec::new(),
             volumes: Vec::new(),
             uplinks: Vec::new(),
-            desk: WebConfig::default(),
+            web: WebConfig::default(),
             monitor: monitor::MonPlan::default(),
             ..self.clone()
         }

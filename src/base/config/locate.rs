@@ -10,7 +10,7 @@ pub fn about(
     word: &str,
     severity: Severity,
     message: &str,
-    cure: &str,
+    fix: &str,
 ) -> Diagnostic {
     let (paths, syntax) = match source {
         ConfigSource::Latido(path) => (vec![path.clone()], Syntax::Toml),
@@ -28,13 +28,13 @@ pub fn about(
             let file = report.file(&path, &text);
             let at = At::span(file, at, at + word.len());
             match severity {
-                Severity::Error => report.error(at, message, cure),
-                Severity::Warning => report.warning(at, message, cure),
+                Severity::Error => report.error(at, message, fix),
+                Severity::Warning => report.warning(at, message, fix),
             }
             return report.finish().remove(0);
         }
     }
-    Diagnostic::whole(severity, source.path(), message, cure)
+    Diagnostic::whole(severity, source.path(), message, fix)
 }
 
 /// The byte offset of the first whole-word match outside comments.

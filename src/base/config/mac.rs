@@ -54,7 +54,7 @@ mod tests {
     #[test]
     fn addresses_are_read_as_ip_link_and_labels_show_them() {
         for text in ["52:54:00:ab:cd:ef", "52-54-00-AB-CD-EF", "52:54:00:AB:cd:ef"] {
-            let mac: Mac = text.parse().unwrap_or_else(|cure| panic!("{text}: {cure}"));
+            let mac: Mac = text.parse().unwrap_or_else(|fix| panic!("{text}: {fix}"));
             assert_eq!(mac.octets(), [0x52, 0x54, 0, 0xAB, 0xCD, 0xEF]);
             assert_eq!(mac.to_string(), "52:54:00:ab:cd:ef");
         }
@@ -62,7 +62,7 @@ mod tests {
 
     #[test]
     fn what_is_none_is_refused_with_the_cure() {
-        for (text, cure) in [
+        for (text, fix) in [
             ("", "six bytes"),
             ("52:54:00:12:34", "six bytes"),
             ("52:54:00:12:34:56:78", "six bytes"),
@@ -76,7 +76,7 @@ mod tests {
             ("00:00:00:00:00:00", "all zeros"),
         ] {
             let refused = text.parse::<Mac>().expect_err(text);
-            assert!(refused.contains(cure), "{text}: {refused}");
+            assert!(refused.contains(fix), "{text}: {refused}");
         }
     }
 }

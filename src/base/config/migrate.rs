@@ -69,7 +69,7 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     text.extend(config.hooks.as_ref().map(Hooks::table));
     text.extend(config.programs.iter().map(Program::table));
     text += &quoted_keys(&config.environment).under_if_any("[environment]");
-    text += &config.desk.tables();
+    text += &config.web.tables();
     text.extend(config.syncs.iter().map(FileSync::table));
     text.extend(config.uplinks.iter().map(Uplink::table));
     text += &config.balance.tables();

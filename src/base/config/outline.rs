@@ -108,7 +108,7 @@ impl NodeConfig {
 
 /// The group and its resources, if the line named `what` lists them. Without `value` the list is
 /// empty.
-pub fn resources_told(what: &str, value: Option<&str>) -> Option<(String, Vec<String>)> {
+pub fn reported_resources(what: &str, value: Option<&str>) -> Option<(String, Vec<String>)> {
     let group = what.strip_prefix(RESOURCES_OF)?;
     let resources = value.into_iter().flat_map(|value| value.split(THEN)).map(str::to_owned);
     Some((group.to_owned(), resources.collect()))

@@ -97,9 +97,9 @@ impl GroupConfig {
         for OutsideCheck { check, .. } in
             self.outside_checks().iter().filter(|it| !it.from_loopback)
         {
-            let host = check.question.host().and_then(|host| host.parse::<IpAddr>().ok());
+            let host = check.kind.host().and_then(|host| host.parse::<IpAddr>().ok());
             let mut addresses = self.resources.iter().filter_map(Resource::address);
-            let found = check.question.port().zip(addresses.find(|it| Some(it.address) == host));
+            let found = check.kind.port().zip(addresses.find(|it| Some(it.address) == host));
             ports.extend(found.filter(|found| !ports.contains(found)));
         }
         ports
@@ -116,7 +116,7 @@ fn tracked_from_outside(track: &Track, floating: &[IpAddr]) -> Option<OutsideChe
 }
 
 fn from_outside(check: &Check, floating: &[IpAddr]) -> Option<OutsideCheck> {
-    let (host, first) = (check.question.host()?, *floating.first()?);
+    let (host, first) = (check.kind.host()?, *floating.first()?);
     let address = host.parse::<IpAddr>().ok();
     if host == "localhost" || address.is_some_and(|address| address.is_loopback()) {
         let check = redirected(check, first)?;
@@ -129,8 +129,8 @@ fn from_outside(check: &Check, floating: &[IpAddr]) -> Option<OutsideCheck> {
 /// The same check against another address.
 fn redirected(check: &Check, to: IpAddr) -> Option<Check> {
     let mut check = check.clone();
-    let port = check.question.port();
-    match &mut check.question {
+    let port = check.kind.port();
+    match &mut check.kind {
         CheckKind::Service { host, .. }
         | CheckKind::Dns { host, .. }
         | CheckKind::Icmp { host } => {
@@ -157,7 +157,7 @@ mod tests {
         let url = url.to_owned();
         let check = Check::new(CheckKind::Http { url, status: None, contains: None, verify: true });
         let found = from_outside(&check, &[IpAddr::from([192, 168, 0, 20])])?;
-        let CheckKind::Http { url, .. } = found.check.question else { return None };
+        let CheckKind::Http { url, .. } = found.check.kind else { return None };
         Some((url, found.from_loopback))
     }
 

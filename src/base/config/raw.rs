@@ -39,7 +39,7 @@ pub struct Raw {
     pub hooks: Option<Hooks>,
     pub programs: Vec<Program>,
     pub environment: Vec<(String, String)>,
-    pub desk: WebConfig,
+    pub web: WebConfig,
     pub syncs: Vec<FileSync>,
     pub volumes: Vec<super::VolumeConfig>,
     pub uplinks: Vec<Uplink>,

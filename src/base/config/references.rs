@@ -16,7 +16,7 @@ const HOSTS_MAX: usize = 64;
 /// little. While a peer is late, reference hosts are pinged more often regardless.
 const DEAD_MIN: Duration = Duration::from_secs(1);
 const INTERVAL_MAX: Duration = Duration::from_secs(1);
-const CURE: &str =
+const FIX: &str =
     "use a host on the client network that both nodes should reach: a router or switch";
 
 /// The reference hosts, which show whether this node is connected (Heartbeat's `ping` nodes).
@@ -131,7 +131,7 @@ fn check_hosts(
     report: &mut Diagnostics,
 ) {
     if lists.is_empty() {
-        report.error(at, "no reference hosts are listed", CURE);
+        report.error(at, "no reference hosts are listed", FIX);
     }
     if lists.len() > REFERENCES_MAX || lists.iter().flatten().count() > HOSTS_MAX {
         let message = format!("more than {REFERENCES_MAX} references or {HOSTS_MAX} hosts");
@@ -139,14 +139,10 @@ fn check_hosts(
     }
     let mut seen: Vec<&str> = Vec::new();
     for host in lists.iter().flatten() {
-        if let Err(cure) = values::peer(&host.value) {
-            report.error(host.at, format!("`{}` is not a valid address", host.value), cure);
+        if let Err(fix) = values::peer(&host.value) {
+            report.error(host.at, format!("`{}` is not a valid address", host.value), fix);
         } else if let Some(why) = useless(&host.value, groups) {
-            report.error(
-                host.at,
-                format!("{} cannot be a reference host: {why}", host.value),
-                CURE,
-            );
+            report.error(host.at, format!("{} cannot be a reference host: {why}", host.value), FIX);
         }
         if seen.contains(&host.value.as_str()) {
             let message = format!("{} appears twice and would count twice", host.value);
@@ -170,7 +166,7 @@ fn warn_of_nodes(lists: &[Vec<Located<String>>], links: &[Link], report: &mut Di
                  not count as a reference host",
                 host.value, link.name
             );
-            report.warning(host.at, message, CURE);
+            report.warning(host.at, message, FIX);
         }
     }
 }

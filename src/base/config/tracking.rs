@@ -38,14 +38,14 @@ pub(super) fn is_label_character(c: char) -> bool {
 }
 
 /// A tracked check with the default settings.
-pub(super) fn default_check(question: CheckKind) -> Check {
-    let mut check = Check::new(question);
+pub(super) fn default_check(kind: CheckKind) -> Check {
+    let mut check = Check::new(kind);
     check.every = Duration::from_secs(1);
     // Keep the longer timeout for SMTP, because mail servers delay their greeting.
-    if !matches!(check.question, CheckKind::Service { protocol: super::Protocol::Smtp, .. }) {
+    if !matches!(check.kind, CheckKind::Service { protocol: super::Protocol::Smtp, .. }) {
         check.timeout = Duration::from_secs(2);
     }
-    check.options.strict = matches!(check.question, CheckKind::Exec { .. });
+    check.options.strict = matches!(check.kind, CheckKind::Exec { .. });
     check
 }
 
@@ -54,20 +54,20 @@ impl Track {
     pub const PREFIX: &str = "track:";
 
     fn name(&self) -> String {
-        let subject = self.check.question.short_name();
+        let subject = self.check.kind.short_name();
         let name = self.label.as_deref().or(subject.rsplit('/').next()).unwrap_or_default();
         name.chars().filter(|c| is_label_character(*c)).take(LABEL_MAX).collect()
     }
 
     /// The check's identity, excluding its timing. A result stays valid while this is unchanged.
     pub fn subject(&self) -> String {
-        let mut check = Check::new(self.check.question.clone());
+        let mut check = Check::new(self.check.kind.clone());
         check.options = self.check.options.clone();
         check.table().put("invert", self.invert).toml()
     }
 
     pub(super) fn fields(&self) -> TomlEntries {
-        (self.check.changes_from(&default_check(self.check.question.clone())))
+        (self.check.changes_from(&default_check(self.check.kind.clone())))
             .optional("label", self.label.as_ref())
             .changed("required", self.required, false)
             .changed("invert", self.invert, false)

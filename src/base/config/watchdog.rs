@@ -94,8 +94,8 @@ pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
             show(timeout),
             show(interval)
         );
-        let cure = format!("use more than two intervals: {} or more", show(interval * 5));
-        report.error(*at, message, cure);
+        let fix = format!("use more than two intervals: {} or more", show(interval * 5));
+        report.error(*at, message, fix);
     } else if timeout < dead {
         let message = format!(
             "the watchdog timeout ({}) is shorter than dead ({}): a stall too brief for a \

@@ -99,7 +99,7 @@ impl WitnessConfig {
         let mut report = Diagnostics::default();
         let config = WitnessConfig::read(file, name, (clusters, media), &mut report);
         let checked = match report.errors() {
-            0 => config.check().map_err(|(what, cure)| format!("{what}: {cure}")),
+            0 => config.check().map_err(|(what, fix)| format!("{what}: {fix}")),
             _ => Err("nothing was started; see the errors above".to_owned()),
         };
         (checked.map(|()| config), report.finish())
@@ -111,9 +111,9 @@ impl WitnessConfig {
         let config = WitnessConfig::read(Some(file), None, (&[], &[]), &mut report);
         let mut found = report.finish();
         if !found.iter().any(Diagnostic::is_error)
-            && let Err((what, cure)) = config.check()
+            && let Err((what, fix)) = config.check()
         {
-            found.insert(0, Diagnostic::whole(Severity::Error, file, &what, &cure));
+            found.insert(0, Diagnostic::whole(Severity::Error, file, &what, &fix));
         }
         found.extend(config.refused.iter().map(|refused| refused.why.clone()));
         ((!found.iter().any(Diagnostic::is_error)).then_some(config), found)
@@ -183,12 +183,12 @@ impl WitnessConfig {
                 let twin = earlier.find(|it| it.cluster == later.cluster || it.shares_a_key(later));
                 let Some(twin) = twin else { continue };
                 let (one, other) = (&twin.cluster, &later.cluster);
-                let cure = match one == other {
+                let fix = match one == other {
                     true => "list each once, with a unique name",
                     false => "their names have the same hash: give one a new name or its own key",
                 };
                 let what = format!("clusters {one} and {other} are indistinguishable");
-                found.push((*index, what, cure));
+                found.push((*index, what, fix));
             }
         }
         found.sort_by_key(|one| std::cmp::Reverse(one.0));
@@ -197,15 +197,15 @@ impl WitnessConfig {
 
     /// Checks consistency. The error is a message and a fix.
     fn check(&self) -> Result<(), (String, String)> {
-        let refuse = |what: &str, cure: &str| Err((what.to_owned(), cure.to_owned()));
+        let refuse = |what: &str, fix: &str| Err((what.to_owned(), fix.to_owned()));
         if self.name.is_empty() {
             return refuse(
                 "this witness has no name",
                 "add --name, matching the name under [[witness]] in the nodes' latido.toml",
             );
         }
-        if let Err(cure) = values::node_name(&self.name) {
-            return refuse(&format!("`{}` is not a valid witness name", self.name), &cure);
+        if let Err(fix) = values::node_name(&self.name) {
+            return refuse(&format!("`{}` is not a valid witness name", self.name), &fix);
         }
         if self.clusters.is_empty() && self.cluster_dir.is_none() {
             return refuse(
@@ -214,12 +214,12 @@ impl WitnessConfig {
                  latido.toml and a copy of their key file",
             );
         }
-        if let Some((_, what, cure)) = self.ambiguous().pop() {
-            return refuse(&what, cure);
+        if let Some((_, what, fix)) = self.ambiguous().pop() {
+            return refuse(&what, fix);
         }
         if self.links.is_empty() && self.listen.is_empty() {
-            let cure = "add --udp eth0 or --serial /dev/ttyUSB0, or set `listen` in the file";
-            return refuse("no link", cure);
+            let fix = "add --udp eth0 or --serial /dev/ttyUSB0, or set `listen` in the file";
+            return refuse("no link", fix);
         }
         if self.links.len() > LINKS_MAX {
             return refuse(&format!("{} links", self.links.len()), &format!("at most {LINKS_MAX}"));
@@ -284,8 +284,8 @@ mod tests {
                 line: crate::SerialLine::default(),
             },
         ];
-        let (told, _) = WitnessConfig::load(None, Some("pico"), &clusters, &media);
-        assert_eq!(written, told.expect("complete"));
+        let (reported, _) = WitnessConfig::load(None, Some("pico"), &clusters, &media);
+        assert_eq!(written, reported.expect("complete"));
         assert_eq!(written.name, "pico");
         let (faulty, said) = WitnessConfig::load(Some(&file), None, &clusters[..1], &[]);
         let why = faulty.expect_err("ftp twice");
@@ -293,11 +293,11 @@ mod tests {
         assert_eq!(WitnessConfig::diagnose(&file).0, Some(written));
         fs::write(&file, text.replace("\"web\"", "\"ftp\"")).expect("file");
         let (faulty, said) = WitnessConfig::diagnose(&file);
-        assert_eq!((faulty, &*said[0].cure), (None, "list each once, with a unique name"));
+        assert_eq!((faulty, &*said[0].fix), (None, "list each once, with a unique name"));
         fs::write(&file, text.replace("keys =", "key =")).expect("file");
         let (faulty, said) = WitnessConfig::load(Some(&file), None, &[], &[]);
         assert!(faulty.is_err());
-        assert!(said.iter().any(|one| one.cure.contains("`keys`")), "{said:?}");
+        assert!(said.iter().any(|one| one.fix.contains("`keys`")), "{said:?}");
     }
 
     #[test]
@@ -305,15 +305,15 @@ mod tests {
         let dir = dir();
         let ftp = [("ftp".to_owned(), dir.join("ftp.keys"))];
         let eth0 = [Medium::Broadcast { interface: "eth0".into(), port: 694 }];
-        for (name, clusters, media, cure) in [
+        for (name, clusters, media, fix) in [
             (None, &ftp[..], &eth0[..], "--name"),
             (Some("p co"), &ftp[..], &eth0[..], "letters, digits"),
             (Some("pico"), &[][..], &eth0[..], "--cluster"),
             (Some("pico"), &ftp[..], &[][..], "--udp eth0"),
         ] {
             let (refused, _) = WitnessConfig::load(None, name, clusters, media);
-            let why = refused.expect_err(cure);
-            assert!(why.contains(cure), "{why}");
+            let why = refused.expect_err(fix);
+            assert!(why.contains(fix), "{why}");
         }
         let (refused, _) =
             WitnessConfig::load(None, Some("pico"), &ftp, &[eth0[0].clone(), eth0[0].clone()]);

@@ -209,14 +209,15 @@ pub fn file_of(bytes: &[u8]) -> io::Result<OwnedFd> {
 ///
 /// # Errors
 /// As [`spawn`], or `bytes` is too long.
-pub fn spawn_told(command: Command, bytes: &[u8]) -> io::Result<(Child, OwnedFd)> {
+pub fn spawn_with_closed_input(command: Command, bytes: &[u8]) -> io::Result<(Child, OwnedFd)> {
     spawn_with_input(command, bytes).map(|(child, output, _input)| (child, output))
 }
 
-/// Like [`spawn_told`], and also returns the non-blocking end of standard input, for more bytes.
+/// Like [`spawn_with_closed_input`], and also returns the non-blocking end of standard input, for
+/// more bytes.
 ///
 /// # Errors
-/// As [`spawn_told`].
+/// As [`spawn_with_closed_input`].
 pub fn spawn_with_input(command: Command, bytes: &[u8]) -> io::Result<(Child, OwnedFd, OwnedFd)> {
     let (reader, writer) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
     rustix::fs::fcntl_setfl(&writer, OFlags::NONBLOCK)?;

@@ -15,14 +15,14 @@ pub struct SchedError {
     /// The kernel's error.
     pub why: Errno,
     /// The suggested fix.
-    pub cure: String,
+    pub fix: String,
     message: Message,
 }
 
 impl SchedError {
     pub(super) fn new(what: Message, why: Errno, fix: Message) -> SchedError {
         let message = msg!(sched_refused, what, why = why.to_string(), fix);
-        SchedError { what: what.into(), why, cure: fix.into(), message }
+        SchedError { what: what.into(), why, fix: fix.into(), message }
     }
 
     /// What was refused, why, and the fix.

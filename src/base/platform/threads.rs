@@ -47,7 +47,7 @@ const fn role(name: &'static str, stack_kib: usize) -> ThreadRole {
 // Always, with one address.
 
 /// Writes the log, which may wait for a disk or a pipe.
-pub const TELL: ThreadRole = role("tell", 192);
+pub const LOG: ThreadRole = role("tell", 192);
 /// Writes the event history to disk.
 pub const HISTORY: ThreadRole = role("history", 128);
 /// Writes flight recorder dumps. They come with takeovers, which they must not delay.
@@ -74,7 +74,7 @@ pub const NETWORK: ThreadRole = role("network", 128);
 /// Waits for a router's answer by ARP or NDP, while a peer is silent.
 pub const ROUTERS: ThreadRole = role("routers", 128);
 /// Finds out why a peer is silent, at the same time, with other probes.
-pub const INQUEST: ThreadRole = role("inquest", 128);
+pub const DIAGNOSIS: ThreadRole = role("diagnosis", 128);
 /// Checks readiness, with programs that may take seconds. It reads whole configurations.
 pub const INSPECTION: ThreadRole = role("inspection", 512);
 /// Connects to the clients' ports. A move and a drill wait for it.

@@ -125,7 +125,7 @@ pub struct WatchdogError {
     /// The reason.
     pub why: String,
     /// The suggested fix.
-    pub cure: String,
+    pub fix: String,
     /// The process that has the device open.
     pub holder: Option<WatchdogHolder>,
     message: Message,
@@ -134,7 +134,7 @@ pub struct WatchdogError {
 impl WatchdogError {
     fn new(why: Message, fix: Message) -> WatchdogError {
         let message = Message::join([&why, &fix], ": ");
-        WatchdogError { why: why.into(), cure: fix.into(), holder: None, message }
+        WatchdogError { why: why.into(), fix: fix.into(), holder: None, message }
     }
 
     /// The reason, and the fix.

@@ -26,9 +26,9 @@ pub struct ReplayStep<'a> {
 #[derive(Clone, Copy, Debug)]
 pub enum StepKind<'a> {
     /// The core received this input.
-    Told(Input<'a>),
+    Input(Input<'a>),
     /// The core produced this output.
-    Said(Output),
+    Output(Output),
 }
 
 /// The result of a replay.
@@ -46,7 +46,7 @@ pub struct Replayed {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplayMismatch {
     /// The outputs differ. `None` means that there was no output.
-    Said {
+    Output {
         /// The node's time.
         at: Instant,
         /// The recorded output.
@@ -141,12 +141,12 @@ fn play(
         let replayed = cluster.poll(&mut frame);
         let at = cluster.time();
         if recorded != replayed {
-            done.difference = Some(ReplayMismatch::Said { at, recorded, replayed });
+            done.difference = Some(ReplayMismatch::Output { at, recorded, replayed });
             return Ok(());
         }
         if let Some(output) = replayed {
             done.outputs += 1;
-            on_step(&ReplayStep { at, what: StepKind::Said(output) }, cluster);
+            on_step(&ReplayStep { at, what: StepKind::Output(output) }, cluster);
         }
     }
     Ok(())
@@ -162,7 +162,7 @@ fn replay_input(
     let mut give = |after: Duration, input: Input<'_>| {
         let at = cluster.time() + after;
         cluster.handle(at, input);
-        on_step(&ReplayStep { at, what: StepKind::Told(input) }, cluster);
+        on_step(&ReplayStep { at, what: StepKind::Input(input) }, cluster);
     };
     match entry {
         TapeEntry::Input(after, input) => give(after, input),

@@ -119,8 +119,8 @@ fn many_minutes_are_kept_and_replayed_up_to_the_takeover() {
     assert_eq!(record.parts.len(), 2, "and the second one begins where the first one ends");
     let (mut heard, mut taken) = (0, false);
     let replayed = record.replay(|step, node| match step.what {
-        StepKind::Told(Input::Frame { .. }) => heard += u64::from(node.received().is_some()),
-        StepKind::Said(Output::Event(Event::Claim(_, _, Reason::OwnerDead(node)))) => {
+        StepKind::Input(Input::Frame { .. }) => heard += u64::from(node.received().is_some()),
+        StepKind::Output(Output::Event(Event::Claim(_, _, Reason::OwnerDead(node)))) => {
             taken |= node == NodeId::default();
         }
         _ => {}

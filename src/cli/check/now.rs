@@ -17,45 +17,45 @@ pub(super) fn run(read: &[(ConfigSource, Loaded)], node: Option<&str>, json: boo
         };
         configs.push(config);
     }
-    let asked = run_all(&configs, node);
-    let printed = show(&if json { in_json(&asked) } else { text(&asked) });
-    let fine = asked.iter().all(|one| one.answer.is_ok());
+    let ran = run_all(&configs, node);
+    let printed = show(&if json { in_json(&ran) } else { text(&ran) });
+    let fine = ran.iter().all(|one| one.answer.is_ok());
     if fine && printed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn text(asked: &[TimedCheck]) -> String {
-    if asked.is_empty() {
+fn text(ran: &[TimedCheck]) -> String {
+    if ran.is_empty() {
         return "no resource has a check; see docs/checks.md\n".to_owned();
     }
     let mut text = String::new();
-    for TimedCheck { name, check, answer, took } in asked {
+    for TimedCheck { name, check, answer, took } in ran {
         let (word, message) = match answer {
             Ok(message) => ("OK", message.as_str()),
             Err(CheckError::Bad(why)) => ("BAD", why.as_str()),
-            Err(CheckError::NotAsked(why)) => ("NOT RUN", why.as_str()),
+            Err(CheckError::NotRun(why)) => ("NOT RUN", why.as_str()),
         };
         let took = format_duration(Duration::from_millis(took.as_millis().max(1) as u64));
-        let _ = writeln!(text, "{word:<9} {name}  {}  {took}  {message}", check.question.text());
+        let _ = writeln!(text, "{word:<9} {name}  {}  {took}  {message}", check.kind.text());
     }
     text
 }
 
-fn in_json(asked: &[TimedCheck]) -> String {
+fn in_json(ran: &[TimedCheck]) -> String {
     let one = |TimedCheck { name, check, answer, took }: &TimedCheck| {
         let state = match answer {
             Ok(_) => "well",
             Err(CheckError::Bad(_)) => "bad",
-            Err(CheckError::NotAsked(_)) => "not-asked",
+            Err(CheckError::NotRun(_)) => "not-asked",
         };
         serde_json::json!({
             "resource": name,
-            "check": check.question.text(),
+            "check": check.kind.text(),
             "state": state,
             "answer": answer.as_ref().map_or_else(CheckError::text, |text| text.as_str()),
             "took_us": u64::try_from(took.as_micros()).unwrap_or(u64::MAX),
         })
     };
-    let checks: Vec<_> = asked.iter().map(one).collect();
-    let ok = asked.iter().all(|one| one.answer.is_ok());
+    let checks: Vec<_> = ran.iter().map(one).collect();
+    let ok = ran.iter().all(|one| one.answer.is_ok());
     format!("{:#}\n", serde_json::json!({ "schema": 1, "ok": ok, "checks": checks }))
 }

@@ -37,7 +37,7 @@ pub fn text(outcome: &CheckedConfigs, styled: bool) -> String {
     }
     let place = outcome.checked.first().map(|(source, _)| source.path().to_path_buf());
     let place = place.unwrap_or_default();
-    for (what, fix) in outcome.differences.iter().zip(&outcome.cures) {
+    for (what, fix) in outcome.differences.iter().zip(&outcome.fixes) {
         let message = format!("the nodes differ in {what}");
         let found = Diagnostic::whole(Severity::Error, &place, &message, fix);
         let _ = writeln!(text, "{}\n", found.render(styled));

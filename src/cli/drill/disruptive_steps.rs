@@ -54,7 +54,7 @@ fn there_and_back(drill: &Drill, group: &GroupReport) -> Result<String, (String,
     match client.and_then(|mut client| client.send_within(&request, None)) {
         Ok(reply) => Ok(reply.note.unwrap_or_default()),
         Err(ClientError::Refused(reply)) => {
-            Err((reply.why.unwrap_or_default(), reply.cure.unwrap_or_default()))
+            Err((reply.why.unwrap_or_default(), reply.fix.unwrap_or_default()))
         }
         Err(error) => {
             let fix = "a reload or a restart of the daemon ends a drill. See `latido status`, \

@@ -119,7 +119,7 @@ pub(super) fn verdict(record: &Dump, timeline: &Timeline) -> String {
 
 fn describe_mismatch(difference: ReplayMismatch, times: RecordClock<'_>) -> String {
     match difference {
-        ReplayMismatch::Said { at, recorded, replayed } => format!(
+        ReplayMismatch::Output { at, recorded, replayed } => format!(
             "the node produced {recorded:?} at {}, but the replay produced {replayed:?}",
             times.clock(at)
         ),

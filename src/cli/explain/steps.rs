@@ -25,10 +25,10 @@ pub(super) fn show(record: &Dump) -> Result<Timeline, Unreadable> {
             lines.push(
                 step.at,
                 &match step.what {
-                    StepKind::Told(input) => {
+                    StepKind::Input(input) => {
                         format!("<- {}", describe_input(input, &timeline.names))
                     }
-                    StepKind::Said(output) => {
+                    StepKind::Output(output) => {
                         format!("-> {}", describe_output(output, &timeline.names))
                     }
                 },
@@ -78,8 +78,8 @@ struct RoutineTraffic {
 impl RoutineTraffic {
     fn takes(&mut self, step: &ReplayStep<'_>) -> bool {
         match step.what {
-            StepKind::Told(Input::Tick) | StepKind::Said(Output::Watchdog(Watchdog::Pet)) => {}
-            StepKind::Said(Output::Transmit { .. }) => self.sent.note(step.at),
+            StepKind::Input(Input::Tick) | StepKind::Output(Output::Watchdog(Watchdog::Pet)) => {}
+            StepKind::Output(Output::Transmit { .. }) => self.sent.note(step.at),
             _ => return false,
         }
         true

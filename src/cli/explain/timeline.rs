@@ -115,14 +115,14 @@ impl Timeline {
         node: &mut Cluster,
     ) -> Option<(NodeId, LinkId)> {
         match step.what {
-            StepKind::Told(Input::Frame { .. }) => {
+            StepKind::Input(Input::Frame { .. }) => {
                 let heard = node.received()?;
                 let key = (heard.node.into(), heard.link.into());
                 self.heard.entry(key).or_default().note(step.at);
                 return Some((heard.node, heard.link));
             }
-            StepKind::Told(Input::Answered { .. }) => self.answered = Some(step.at),
-            StepKind::Said(Output::Ask { on, groups, .. }) => {
+            StepKind::Input(Input::Answered { .. }) => self.answered = Some(step.at),
+            StepKind::Output(Output::Ask { on, groups, .. }) => {
                 let before = self.asked.filter(|asked| asked.ended.is_none());
                 let asked = before.unwrap_or(LanQuery { since: step.at, groups, ended: None });
                 self.asked = Some(if on {
@@ -131,7 +131,7 @@ impl Timeline {
                     LanQuery { ended: Some(step.at), ..asked }
                 });
             }
-            StepKind::Said(Output::Event(event)) => {
+            StepKind::Output(Output::Event(event)) => {
                 self.events.push((step.at, event));
                 if self.known.is_none() && self.is_reason(record, step.at, event) {
                     self.known = Some(StateAtEvent {
@@ -147,7 +147,7 @@ impl Timeline {
                     });
                 }
             }
-            StepKind::Told(_) | StepKind::Said(_) => {}
+            StepKind::Input(_) | StepKind::Output(_) => {}
         }
         None
     }

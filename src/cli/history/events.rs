@@ -65,7 +65,7 @@ pub(in crate::cli) fn run(args: &EventsArgs) -> ExitCode {
     match show(args) {
         Ok(true) => ExitCode::from(crate::cli::DONE),
         Ok(false) => ExitCode::from(crate::cli::FAILED),
-        Err(trouble) => conclude(Order::Events, Err(trouble)),
+        Err(problem) => conclude(Order::Events, Err(problem)),
     }
 }
 
@@ -120,7 +120,7 @@ fn lines(
             .collect();
     }
     let mut outages = BTreeMap::new();
-    let told = story(records).filter(|line| wanted(line.record)).map(|line| {
+    let reported = story(records).filter(|line| wanted(line.record)).map(|line| {
         let group = line.record.group.as_deref().unwrap_or_default();
         let all = || availability(records, group, Span { from: 0.0, to: now() }).outages;
         let lost = line.downtime(outages.entry(group).or_insert_with(all));
@@ -133,7 +133,7 @@ fn lines(
             language,
         )
     });
-    told.collect()
+    reported.collect()
 }
 
 /// Formats an event as one line.

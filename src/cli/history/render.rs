@@ -143,16 +143,16 @@ pub(super) fn table(services: &[ReportRow], language: Language) -> String {
     let Some(width) = services.iter().map(|one| one.group.len().max(least)).max() else {
         return String::new();
     };
-    let line = |[name, well, nines, outages]: [String; 4]| {
-        format!("{name:width$}  {well:12}  {nines:digits$}  {outages}\n")
+    let line = |[name, healthy, nines, outages]: [String; 4]| {
+        format!("{name:width$}  {healthy:12}  {nines:digits$}  {outages}\n")
     };
     let mut text = "\n".to_owned() + &line(headings);
     for one in services {
         let nines = one.found.nines().map_or(String::new(), |nines| format!("{nines:.1}"));
-        let well = percent(one.found.ratio().unwrap_or(0.0));
+        let healthy = percent(one.found.ratio().unwrap_or(0.0));
         let lasts = one.found.outages.last().is_some_and(|outage| outage.lasts);
         let outages = lasting(sum(one, false), lasts).render(language);
-        text.push_str(&line([one.group.clone(), well, nines, outages]));
+        text.push_str(&line([one.group.clone(), healthy, nines, outages]));
     }
     text
 }

@@ -66,7 +66,7 @@ pub(in crate::cli) fn run(args: &ReportArgs) -> ExitCode {
     match write(args) {
         Ok(text) if crate::cli::show(&text) => ExitCode::from(crate::cli::DONE),
         Ok(_) => ExitCode::from(crate::cli::FAILED),
-        Err(trouble) => conclude(Order::Events, Err(trouble)),
+        Err(problem) => conclude(Order::Events, Err(problem)),
     }
 }
 

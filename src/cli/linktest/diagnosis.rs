@@ -195,7 +195,7 @@ pub(super) fn held(context: &TestContext, holder: &DeviceHolder) -> LinkVerdict 
 }
 
 pub(super) fn not_opened(context: &TestContext, error: &OpenError) -> LinkVerdict {
-    context.verdict(LinkFault::NotOpened, error.why.clone(), vec![error.cure.clone()])
+    context.verdict(LinkFault::NotOpened, error.why.clone(), vec![error.fix.clone()])
 }
 
 /// The most specific diagnosis that the findings allow.

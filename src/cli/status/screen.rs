@@ -21,10 +21,10 @@ pub(super) fn screen(report: &Report, colour: bool, language: Language) -> Strin
         text.push('\n');
     }
     let problems = with_relayed(report);
-    let is_well = problems.is_empty();
+    let is_healthy = problems.is_empty();
     text.extend(verdict_lines(report, &problems).map(paragraph));
     text.push('\n');
-    if !is_well {
+    if !is_healthy {
         let (on, off) = if colour { ("\x1b[1;31m", "\x1b[0m") } else { ("", "") };
         let _ = writeln!(text, "{on}{}{off}", render(msg!(status_problems)));
         text.extend(problems.into_iter().map(|it| wrapped("  ! ", "    ", &render(it.message))));
@@ -60,7 +60,7 @@ pub(super) fn screen(report: &Report, colour: bool, language: Language) -> Strin
     text.extend(report.groups.iter().map(|group| group_lines(group, report, language)));
     text.extend(volumes_of(report).map(|it| wrapped("", "  ", &render(it.summary()))));
     text.push_str(&sync::lines(report));
-    text.extend((!is_well).then(|| event_lines(report, language)));
+    text.extend((!is_healthy).then(|| event_lines(report, language)));
     text
 }
 
@@ -76,7 +76,7 @@ fn verdict_lines(report: &Report, problems: &[NodeProblem]) -> impl Iterator<Ite
         let groups = Vec::from_iter(own.map(|group| group.name.as_str()));
         (!groups.is_empty()).then(|| msg!(status_serving, groups, node = node.name))
     });
-    let next = next_owner(report.groups.iter()).filter(|_| level == VerdictLevel::Well);
+    let next = next_owner(report.groups.iter()).filter(|_| level == VerdictLevel::Healthy);
     let line = Message::join([message].into_iter().chain(serving).chain(next), " ");
     [line].into_iter().chain(standing_risk(report))
 }

@@ -16,7 +16,7 @@ fn resource(name: &str, kind: &str) -> ResourceReport {
     ResourceReport { name: name.into(), kind: kind.into(), ..ResourceReport::default() }
 }
 
-fn well() -> Report {
+fn healthy() -> Report {
     let link = |name: &str, rtt_us| PeerLinkReport {
         name: name.into(),
         state: "up".into(),
@@ -95,12 +95,12 @@ ftp              running    pi               3/pi
   192.168.0.20/24, vsftpd
   health: serving for 0 s
 ";
-    assert_eq!(screen(&well(), true), expected);
+    assert_eq!(screen(&healthy(), true), expected);
 }
 
 #[test]
 fn problems_stand_first_with_what_to_do() {
-    let mut report = well();
+    let mut report = healthy();
     report.nodes[0].state = "dead".into();
     report.nodes[0].silence_ms = Some(12_000);
     report.links[1].up = false;
@@ -129,7 +129,7 @@ PROBLEMS
 
 #[test]
 fn a_missing_gate_is_said_in_one_line() {
-    let mut report = well();
+    let mut report = healthy();
     report.gate = GateReport { active: true, why: String::new() };
     assert!(!screen(&report, false).contains("gate"));
     report.gate = GateReport { active: false, why: "cannot load it: not permitted".into() };
@@ -142,7 +142,7 @@ fn a_missing_gate_is_said_in_one_line() {
 
 #[test]
 fn what_stands_against_safety_is_told_once_and_what_is_urgent_first() {
-    let mut report = well();
+    let mut report = healthy();
     let clock = "the clock is wrong: wait".to_owned();
     report.quorum.warnings =
         vec!["tower is silent: look".into(), clock.clone(), "no key: make one".into()];
@@ -160,7 +160,7 @@ fn what_stands_against_safety_is_told_once_and_what_is_urgent_first() {
 
 #[test]
 fn of_nodes_that_have_just_met_no_link_is_blamed() {
-    let mut report = well();
+    let mut report = healthy();
     report.nodes[0].links[0].state = "one-way".into();
     assert_eq!(problems(&report).len(), 1);
     report.nodes[0].links[0].fresh = true;
@@ -180,14 +180,14 @@ fn every_state_that_needs_somebody_is_a_problem() {
         (|report| report.nodes[0].state = "left".into(), "Start it again"),
         (|report| report.nodes[0].state = "unknown".into(), "never been seen"),
         (|report| report.nodes[0].links[0].state = "one-way".into(), "one way only"),
-        (|report| report.log_trouble = Some("log file /x: full".into()), "/x"),
+        (|report| report.log_problem = Some("log file /x: full".into()), "/x"),
         (|report| report.supervisor_gone = true, "supervisor has exited"),
         (|report| report.namesake = Some("12:00".into()), "Rename one"),
         (|report| report.realtime.warnings.push("no real-time priority".into()), "real-time"),
     ];
-    assert!(problems(&well()).is_empty());
+    assert!(problems(&healthy()).is_empty());
     for (change, expected) in changes {
-        let mut report = well();
+        let mut report = healthy();
         change(&mut report);
         let found = problems(&report);
         assert!(found.len() == 1 && found[0].contains(expected), "{expected}: {found:?}");
@@ -196,7 +196,7 @@ fn every_state_that_needs_somebody_is_a_problem() {
 
 #[test]
 fn a_node_that_does_not_hear_us_may_own_what_it_likes() {
-    let mut report = well();
+    let mut report = healthy();
     report.nodes[0].state = "seen".into();
     assert!(problems(&report)[0].contains("it may also own the groups running here"));
     report.groups[0].owner = None;
@@ -211,7 +211,7 @@ fn a_node_that_does_not_hear_us_may_own_what_it_likes() {
 
 #[test]
 fn links_that_are_taken_for_each_other_are_one_problem() {
-    let mut report = well();
+    let mut report = healthy();
     let links = &mut report.nodes[0].links;
     links.iter_mut().for_each(|link| link.state = "one-way".into());
     let names: Vec<String> = links.iter().map(|link| link.name.clone()).collect();
@@ -228,7 +228,7 @@ fn links_that_are_taken_for_each_other_are_one_problem() {
 
 #[test]
 fn eight_nodes_and_links_stay_within_80_columns() {
-    let mut report = well();
+    let mut report = healthy();
     let links = report.nodes[0].links.clone();
     report.nodes[0].links = links.iter().cycle().take(8).cloned().collect();
     report.nodes[0].name = "a-node-with-a-long-name".into();
@@ -238,7 +238,7 @@ fn eight_nodes_and_links_stay_within_80_columns() {
 
 #[test]
 fn frames_under_another_key_and_another_configuration_are_the_first_suspects() {
-    let mut report = well();
+    let mut report = healthy();
     report.nodes[0].state = "dead".into();
     assert!(problems(&report)[0].contains("[cluster] name"), "{:?}", problems(&report));
     report.counters.unsealed = 7;
@@ -246,7 +246,7 @@ fn frames_under_another_key_and_another_configuration_are_the_first_suspects() {
     assert!(found[0].contains("7 so far") && found[0].contains("on debian"), "{found:?}");
     assert!(!found[1].contains("[cluster]"), "{found:?}");
 
-    let mut report = well();
+    let mut report = healthy();
     report.groups[0].owner = None;
     report.nodes[0].config_differs = true;
     let found = problems(&report);
@@ -264,7 +264,7 @@ fn one_line(report: &Report) -> String {
 
 #[test]
 fn another_machine_with_our_address_is_told_to_its_owner() {
-    let mut report = well();
+    let mut report = healthy();
     report.rivals.push(RivalReport {
         group: "ftp".into(),
         address: "192.168.0.20".into(),
@@ -286,7 +286,7 @@ fn another_machine_with_our_address_is_told_to_its_owner() {
 
 #[test]
 fn a_node_whose_own_links_are_down_blames_nobody_else() {
-    let mut report = well();
+    let mut report = healthy();
     report.nodes[0].state = "dead".into();
     report.groups[0].owner = Some("debian".into());
     report.groups[0].held_back = Some("debian still responds on its addresses".into());
@@ -316,7 +316,7 @@ fn a_node_whose_frames_come_is_neither_dead_nor_stopped() {
         ("name", "another machine is sending as pi with our key: most likely that is debian"),
     ] {
         for state in ["dead", "left", "unknown"] {
-            let mut report = well();
+            let mut report = healthy();
             report.quorum.rule = "fencing".into();
             report.nodes[0].state = state.into();
             report.nodes[0].refused = Some(why.into());
@@ -335,7 +335,7 @@ fn a_node_whose_frames_come_is_neither_dead_nor_stopped() {
 
 #[test]
 fn an_owner_without_a_node_to_follow_says_so() {
-    let mut report = well();
+    let mut report = healthy();
     report.groups[0].candidates = vec!["pi".into()];
     let text = one_line(&report);
     assert!(text.contains("No other node could take over ftp: it cannot run on debian"), "{text}");
@@ -345,7 +345,7 @@ fn an_owner_without_a_node_to_follow_says_so() {
 
 #[test]
 fn what_a_node_has_left_running_is_stopped_before_it_is_started_again() {
-    let mut report = well();
+    let mut report = healthy();
     report.nodes[0].state = "left".into();
     report.groups[0].may_still_run_on = vec!["debian".into()];
     let text = one_line(&report);
@@ -356,7 +356,7 @@ fn what_a_node_has_left_running_is_stopped_before_it_is_started_again() {
 
 #[test]
 fn a_group_reads_running_only_while_it_serves() {
-    let mut report = well();
+    let mut report = healthy();
     let serving = HealthReport { state: "serving".into(), since_s: 42, ..HealthReport::default() };
     report.groups[0].health = serving.clone();
     let text = one_line(&report);
@@ -384,7 +384,7 @@ ftp              fallando   pi               3/pi
 
 #[test]
 fn a_node_that_is_cut_off_calls_no_other_dead() {
-    let mut report = well();
+    let mut report = healthy();
     report.nodes[0].state = "dead".into();
     assert!(one_line(&report).contains("debian dead eth0"));
     report.cut_off = true;
@@ -393,7 +393,7 @@ fn a_node_that_is_cut_off_calls_no_other_dead() {
 
 #[test]
 fn the_maintenance_of_another_node_stands_first() {
-    let mut report = well();
+    let mut report = healthy();
     report.nodes[0].maintenance = true;
     assert!(one_line(&report).starts_with("MAINTENANCE on debian: "), "{}", one_line(&report));
 }

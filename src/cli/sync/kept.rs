@@ -80,8 +80,8 @@ pub(super) fn run(args: &SyncKeptArgs, runtime_dir: &Path) -> ExitCode {
     };
     if !args.all_nodes {
         each_kept(&args.state_dir, None, &mut each);
-    } else if let Err(trouble) = each_of_all(runtime_dir, &mut each) {
-        return conclude_as(WORD, Err(trouble));
+    } else if let Err(problem) = each_of_all(runtime_dir, &mut each) {
+        return conclude_as(WORD, Err(problem));
     }
     if !args.json {
         show(&match sum {
@@ -171,7 +171,7 @@ fn restore(args: &SyncKeptArgs, path: &Path, runtime_dir: &Path) -> Result<Strin
     let cluster = match SyncContext::ask(runtime_dir) {
         Ok(cluster) => Some(cluster),
         Err(CommandError::Client(ClientError::NotRunning(_))) => None,
-        Err(trouble) => return Err(trouble),
+        Err(problem) => return Err(problem),
     };
     let all = cluster.as_ref().and_then(|cluster| cluster.files(None).ok()).unwrap_or_default();
     let (mut restored, mut blocked) = (0, Vec::new());

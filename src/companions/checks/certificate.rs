@@ -116,7 +116,7 @@ pub(super) fn of_server(
     let known = lock(&READ).get(&key).copied();
     let before = known.and_then(|known| known.expires);
     let is_fresh = known.is_some_and(|it| it.verdict == verdict && it.at.elapsed() < READ_EVERY);
-    let is_due = !is_fresh && verdict != CheckVerdict::NotAsked && limit.remaining().is_ok();
+    let is_due = !is_fresh && verdict != CheckVerdict::NotRun && limit.remaining().is_ok();
     let expires = match seen {
         #[cfg(feature = "tls")]
         ServerCertificate::Expires(at) => Some(at),
@@ -202,9 +202,9 @@ mod tests {
                     |line: String| Some(line.strip_prefix("ACCEPT 127.0.0.1")?.to_owned());
                 let port = (&mut server).lines().map_while(Result::ok).find_map(accepts);
                 let url = format!("https://localhost{}/", port.expect("apt install openssl"));
-                let question = CheckKind::Http { url, status: None, contains: None, verify };
+                let kind = CheckKind::Http { url, status: None, contains: None, verify };
                 let timeout = Duration::from_secs(20);
-                let outcome = crate::examine(&Check { timeout, ..Check::new(question) }, None);
+                let outcome = crate::examine(&Check { timeout, ..Check::new(kind) }, None);
                 let expires = certificate_expiry(&std::fs::read(dir.join("der")).expect("made"));
                 assert_eq!((outcome.verdict, outcome.certificate_expires), (verdict, expires));
                 let now = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_secs().cast_signed();

@@ -90,7 +90,7 @@ impl TimedStream {
                 Err(error) => last = Some(limit.failure(&error)),
             }
         }
-        Err(last.unwrap_or_else(|| CheckError::NotAsked(msg!(answer_no_address, host))))
+        Err(last.unwrap_or_else(|| CheckError::NotRun(msg!(answer_no_address, host))))
     }
 
     /// Shortens the remaining time to at most `rest`.
@@ -168,7 +168,7 @@ pub(super) fn exchange<T>(
     // A connected socket ignores other senders, and reports a closed port.
     let socket = UdpSocket::bind((any, 0)).map_err(failure)?;
     if let Some(egress) = limit.egress() {
-        egress.lead(&socket).map_err(|error| CheckError::NotAsked(error.to_string().into()))?;
+        egress.lead(&socket).map_err(|error| CheckError::NotRun(error.to_string().into()))?;
     }
     socket.connect(address).map_err(failure)?;
     let mut buffer = [0; 4096];

@@ -38,9 +38,9 @@ fn echoes(
         return not_run(msg!(answer_no_address, host));
     };
     let mut echoes = Echoes::open(address)
-        .map_err(|error| CheckError::NotAsked(msg!(answer_echo_not_sent, error)))?;
+        .map_err(|error| CheckError::NotRun(msg!(answer_echo_not_sent, error)))?;
     if let Some(egress) = limit.egress() {
-        egress.lead(&echoes).map_err(|error| CheckError::NotAsked(error.to_string().into()))?;
+        egress.lead(&echoes).map_err(|error| CheckError::NotRun(error.to_string().into()))?;
     }
     for wait in waits {
         let (round, sent) = (limit.hurry(wait), Instant::now());

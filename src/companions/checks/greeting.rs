@@ -202,7 +202,7 @@ mod tests {
         let mock = Mock::start(&[first, wait, last, Receive, Send("250 mail\r\n"), Receive]);
         let (protocol, host, port) = (Protocol::Smtp, "127.0.0.1".to_owned(), mock.port());
         let check = Check::new(CheckKind::Service { protocol, host, port });
-        assert_eq!(crate::ask(&check, None).as_deref(), Ok("220-mail ESMTP"));
+        assert_eq!(crate::run_check(&check, None).as_deref(), Ok("220-mail ESMTP"));
     }
 
     #[test]

@@ -246,7 +246,7 @@ fn not_http(text: &str) -> CheckError {
     };
     let summary = excerpt(why.as_bytes());
     if CURL_LOCAL_ERRORS.iter().any(|code| why.starts_with(code)) {
-        return CheckError::NotAsked(format!("curl: {summary}").into());
+        return CheckError::NotRun(format!("curl: {summary}").into());
     }
     CheckError::Bad(summary.into())
 }
@@ -384,7 +384,7 @@ mod tests {
 
     #[test]
     fn local_errors_of_curl_are_no_server_failure() {
-        assert!(matches!(not_http("curl: (6) Could not resolve host: x"), CheckError::NotAsked(_)));
+        assert!(matches!(not_http("curl: (6) Could not resolve host: x"), CheckError::NotRun(_)));
         let expired = "curl: (60) SSL certificate problem: certificate has expired\n";
         let CheckError::Bad(why) = not_http(expired) else { panic!() };
         assert_eq!(why, "(60) SSL certificate problem: certificate has expired");

@@ -52,14 +52,14 @@ pub fn supports_https() -> bool {
 }
 
 /// Runs a check once. Programs without their own `user` run as `user`, or else as this process.
-pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
+pub fn run_check(check: &Check, user: Option<&User>) -> CheckResult {
     run(check, user, &mut ServerCertificate::NotSeen)
 }
 
 /// Runs a check, and removes its secrets from the answer, which may quote the request.
 fn run(check: &Check, user: Option<&User>, certificate: &mut ServerCertificate) -> CheckResult {
     let mut secrets = check.secrets();
-    if let CheckKind::Http { url, .. } = &check.question {
+    if let CheckKind::Http { url, .. } = &check.kind {
         secrets.merge(login_secrets(url));
     }
     without_secrets(dispatch(check, user, certificate), &secrets)
@@ -73,7 +73,7 @@ fn dispatch(
 ) -> CheckResult {
     let limit = CheckLimit::within(check.timeout);
     let options = &check.options;
-    match &check.question {
+    match &check.kind {
         CheckKind::Service { protocol: Protocol::Tcp, host, port } => {
             tcp::check(host, *port, options, limit)
         }
@@ -98,7 +98,7 @@ fn dispatch(
         }
         CheckKind::Exec { command, user: name } => {
             let named = name.as_ref().map(|name| User::lookup(name, None)).transpose();
-            let named = named.map_err(CheckError::NotAsked)?;
+            let named = named.map_err(CheckError::NotRun)?;
             let result = program::check(command, options.strict, named.as_ref().or(user), limit);
             note_warning(check, result.as_ref().is_ok_and(is_warning));
             result
@@ -106,12 +106,13 @@ fn dispatch(
     }
 }
 
-/// Like [`ask`], but also returns the response time and the expiry of the server's certificate.
+/// Like [`run_check`], but also returns the response time and the expiry of the server's
+/// certificate.
 pub fn examine(check: &Check, user: Option<&User>) -> CheckOutcome {
     let limit = CheckLimit::within(check.timeout);
     let mut seen = ServerCertificate::NotSeen;
     let mut outcome = CheckOutcome::timed(|| run(check, user, &mut seen));
-    if let CheckKind::Http { url, .. } = &check.question {
+    if let CheckKind::Http { url, .. } = &check.kind {
         let name = check.options.host.as_deref();
         outcome.certificate_expires =
             certificate::of_server(url, name, seen, outcome.verdict, user, limit);
@@ -120,7 +121,7 @@ pub fn examine(check: &Check, user: Option<&User>) -> CheckOutcome {
 }
 
 /// Checks that a name server answers a query for `name`. NXDOMAIN counts as an answer.
-pub fn ask_names(server: Ipv4Addr, name: &str, limit: CheckLimit) -> CheckResult {
+pub fn run_names(server: Ipv4Addr, name: &str, limit: CheckLimit) -> CheckResult {
     dns::responds((&server.to_string(), DNS_PORT), name, limit)
 }
 
@@ -133,13 +134,13 @@ pub fn look_up(server: Ipv4Addr, name: &str, limit: CheckLimit) -> Result<Vec<Ip
 }
 
 /// Sends echo requests to a machine until it answers.
-pub fn ask_echo(machine: Ipv4Addr, limit: CheckLimit) -> CheckResult {
+pub fn run_echo(machine: Ipv4Addr, limit: CheckLimit) -> CheckResult {
     echo::check(&machine.to_string(), limit)
 }
 
 /// Checks that an `http://` page contains this text. A redirect fails, because captive portals
 /// answer with one.
-pub fn ask_page(url: &str, contains: Option<&str>, limit: CheckLimit) -> CheckResult {
+pub fn run_page(url: &str, contains: Option<&str>, limit: CheckLimit) -> CheckResult {
     let options = &CheckOptions::default();
     let page =
         http::HttpCheck { url, status: None, contains, verify: true, may_redirect: false, options };

@@ -16,7 +16,7 @@ const NAME_MAX: usize = 15;
 /// Passes if a process has this name and its command line matches the pattern `matches`, if given.
 pub(super) fn process(name: &str, matches: Option<&str>) -> CheckResult {
     let pattern = matches.map(|it| PerlRegex::new(it, "")).transpose();
-    let pattern = pattern.map_err(|why| CheckError::NotAsked(why.into()))?;
+    let pattern = pattern.map_err(|why| CheckError::NotRun(why.into()))?;
     let short = &name.as_bytes()[..name.len().min(NAME_MAX)];
     let is_it = |process: ListedProcess| {
         let line = || process.arguments().join(OsStr::new(" ")).into_encoded_bytes();
@@ -33,7 +33,7 @@ pub(super) fn process(name: &str, matches: Option<&str>) -> CheckResult {
 
 /// Passes if the interface is up and has a carrier.
 pub(super) fn interface(name: &str) -> CheckResult {
-    let failed = |error: std::io::Error| CheckError::NotAsked(Message::from(&error));
+    let failed = |error: std::io::Error| CheckError::NotRun(Message::from(&error));
     match NetlinkSocket::open().and_then(|mut socket| Ok(socket.link(name)?)).map_err(failed)? {
         Some(link) if link.up && link.carrier => Ok(msg!(answer_interface_up)),
         Some(link) => bad(msg!(answer_interface_down, up = link.up)),

@@ -53,7 +53,7 @@ pub(super) fn english(answer: CheckResult) -> CheckResult {
     match answer {
         Ok(summary) => Ok(summary.as_str().into()),
         Err(CheckError::Bad(why)) => Err(CheckError::Bad(why.as_str().into())),
-        Err(CheckError::NotAsked(why)) => Err(CheckError::NotAsked(why.as_str().into())),
+        Err(CheckError::NotRun(why)) => Err(CheckError::NotRun(why.as_str().into())),
     }
 }
 

@@ -18,7 +18,7 @@ pub enum CheckError {
     Bad(Message),
     /// The check could not run because of a local problem, such as a missing program. This must not
     /// cause a restart of the service.
-    NotAsked(Message),
+    NotRun(Message),
 }
 
 impl CheckError {
@@ -30,7 +30,7 @@ impl CheckError {
     /// Returns the error message.
     pub fn message(&self) -> &Message {
         match self {
-            CheckError::Bad(text) | CheckError::NotAsked(text) => text,
+            CheckError::Bad(text) | CheckError::NotRun(text) => text,
         }
     }
 }
@@ -42,8 +42,8 @@ pub enum CheckVerdict {
     Good,
     /// The check failed.
     Bad,
-    /// The check could not run: see [`CheckError::NotAsked`].
-    NotAsked,
+    /// The check could not run: see [`CheckError::NotRun`].
+    NotRun,
 }
 
 /// The result and the measurements of one run of a check.
@@ -60,13 +60,13 @@ pub struct CheckOutcome {
 }
 
 impl CheckOutcome {
-    /// Runs `ask`, and times it.
-    pub fn timed(ask: impl FnOnce() -> CheckResult) -> CheckOutcome {
+    /// Calls `run`, and times it.
+    pub fn timed(run: impl FnOnce() -> CheckResult) -> CheckOutcome {
         let began = Instant::now();
-        let (verdict, message) = match ask() {
+        let (verdict, message) = match run() {
             Ok(summary) => (CheckVerdict::Good, summary),
             Err(CheckError::Bad(why)) => (CheckVerdict::Bad, why),
-            Err(CheckError::NotAsked(why)) => (CheckVerdict::NotAsked, why),
+            Err(CheckError::NotRun(why)) => (CheckVerdict::NotRun, why),
         };
         CheckOutcome { verdict, message, took: began.elapsed(), certificate_expires: None }
     }
@@ -77,7 +77,7 @@ pub fn without_secrets(result: CheckResult, secrets: &Secrets) -> CheckResult {
     match result {
         Ok(answer) => Ok(secrets.hide_in(answer)),
         Err(CheckError::Bad(why)) => bad(secrets.hide_in(why)),
-        Err(CheckError::NotAsked(why)) => not_run(secrets.hide_in(why)),
+        Err(CheckError::NotRun(why)) => not_run(secrets.hide_in(why)),
     }
 }
 
@@ -86,7 +86,7 @@ pub(super) fn bad<T>(why: impl Into<Message>) -> Result<T, CheckError> {
 }
 
 pub(super) fn not_run<T>(why: impl Into<Message>) -> Result<T, CheckError> {
-    Err(CheckError::NotAsked(why.into()))
+    Err(CheckError::NotRun(why.into()))
 }
 
 /// Compiles a check's `matches` pattern.

@@ -143,7 +143,7 @@ mod tests {
         assert_eq!(run_check("echo fine; sleep 5 &", soon).as_deref(), Ok("fine"));
         assert!(started.elapsed() < Duration::from_secs(5), "whoever keeps the output open");
         let missing = check(&["/nowhere".to_owned()], false, None, CheckLimit::within(soon));
-        assert!(matches!(missing, Err(CheckError::NotAsked(_))), "{missing:?}");
+        assert!(matches!(missing, Err(CheckError::NotRun(_))), "{missing:?}");
     }
 
     #[test]

@@ -14,7 +14,7 @@ const LISTED_MAX: usize = 8;
 const OVERDUE: Duration = Duration::from_secs(2);
 
 struct CheckWarning {
-    question: CheckKind,
+    kind: CheckKind,
     /// Whether the check has exited with code 1 at least twice in a row.
     lasts: bool,
     expires: Instant,
@@ -27,14 +27,15 @@ pub fn is_warning(answer: &Message) -> bool {
     answer.is(ids::answer_warning)
 }
 
-/// Records whether a run of `check` passed with exit code 1. [`ask`](crate::ask) calls this itself.
+/// Records whether a run of `check` passed with exit code 1. [`run_check`](crate::run_check) calls
+/// this itself.
 pub fn note_warning(check: &Check, warns: bool) {
-    let (question, now, mut all) = (check.question.clone(), Instant::now(), lock(&WARNINGS));
-    let lasts = all.iter().any(|it| it.question == question);
-    all.retain(|it| it.question != question && it.expires > now);
+    let (kind, now, mut all) = (check.kind.clone(), Instant::now(), lock(&WARNINGS));
+    let lasts = all.iter().any(|it| it.kind == kind);
+    all.retain(|it| it.kind != kind && it.expires > now);
     if warns && all.len() < LISTED_MAX {
         let expires = now + check.every + check.timeout + OVERDUE;
-        all.push(CheckWarning { question, lasts, expires });
+        all.push(CheckWarning { kind, lasts, expires });
     }
 }
 
@@ -42,6 +43,6 @@ pub fn note_warning(check: &Check, warns: bool) {
 pub fn report_warnings(engine: &Mutex<Client>) {
     for warning in lock(&WARNINGS).iter().filter(|it| it.lasts && it.expires > Instant::now()) {
         // Ignore a lost connection: the caller's next request detects it.
-        let _ = lock(engine).warn(&msg!(problem_check_warning, command = warning.question.text()));
+        let _ = lock(engine).warn(&msg!(problem_check_warning, command = warning.kind.text()));
     }
 }

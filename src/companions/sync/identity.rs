@@ -93,7 +93,7 @@ pub(super) fn learn(settings: &SyncSettings, node: &str, key: &PublicKey) -> Res
         if let Err(error) = fs::remove_dir_all(&had)
             && error.kind() != ErrorKind::NotFound
         {
-            return Err(trouble(&had, &error));
+            return Err(problem(&had, &error));
         }
     }
     let dir = settings.place.join("known");
@@ -308,7 +308,7 @@ fn make(settings: &SyncSettings) -> Result<(), Message> {
         match outcome.and_then(|()| sync(place)) {
             // Another process created the key pair first; use that one.
             Err(error) if is_taken(&error) => Ok(()),
-            other => other.map_err(|error| trouble(place, &error)),
+            other => other.map_err(|error| problem(place, &error)),
         }
     });
     let _ = fs::remove_dir_all(&new);
@@ -323,17 +323,17 @@ fn is_taken(error: &std::io::Error) -> bool {
 fn make_dir(path: &Path) -> Result<(), Message> {
     let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(path);
     made.and_then(|()| fs::set_permissions(path, fs::Permissions::from_mode(0o700)))
-        .map_err(|error| trouble(path, &error))
+        .map_err(|error| problem(path, &error))
 }
 
 /// Atomically writes a file that only root can access.
 pub(super) fn write(path: &Path, text: &str, outlives: Durability) -> Result<(), Message> {
     NewFile::write(path, text.as_bytes(), 0o600)
         .and_then(|new| new.replace(outlives))
-        .map_err(|error| trouble(path, &error))
+        .map_err(|error| problem(path, &error))
 }
 
-fn trouble(path: &Path, error: &std::io::Error) -> Message {
+fn problem(path: &Path, error: &std::io::Error) -> Message {
     msg!(sync_state_unwritable, path, error, dir = directory(path))
 }
 

@@ -154,7 +154,7 @@ impl SyncLoop {
             self.last_poll = Some(Instant::now());
         }
         self.groups.update_records();
-        for (place, report) in self.groups.reports(&self.port.troubles()).into_iter().enumerate() {
+        for (place, report) in self.groups.reports(&self.port.problems()).into_iter().enumerate() {
             let known = self.reported.get(place);
             if known.is_some_and(|(known, at)| *known == report && at.elapsed() < REMIND) {
                 continue;

@@ -81,7 +81,7 @@ impl SyncPort {
     }
 
     /// Why peers cannot fetch files here, with the fix.
-    pub(super) fn troubles(&self) -> Vec<Message> {
+    pub(super) fn problems(&self) -> Vec<Message> {
         let of = |place: &Mutex<Option<Message>>| lock(place).clone();
         let all = [of(&self.0.closed), of(&self.0.unfit), of(&self.0.refuses)];
         all.into_iter().flatten().collect()

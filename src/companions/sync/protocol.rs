@@ -229,8 +229,9 @@ pub(super) struct ReceiverReport {
     /// The amount that the current comparison has yet to fetch.
     pub(super) left: Amount,
     /// Its problem, with the fix; empty: the problem has ended.
-    pub(super) trouble: Option<String>,
-    /// The message id and arguments of `trouble`.
+    #[serde(rename = "trouble")]
+    pub(super) problem: Option<String>,
+    /// The message id and arguments of `problem`.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub(super) messages: MessageTable,
     /// What it lacks besides the batches: files changed by hand.

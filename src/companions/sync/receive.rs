@@ -184,11 +184,11 @@ impl Receiver {
     }
 
     /// The problems, each with its fix.
-    pub(super) fn troubles(&self) -> Vec<Message> {
+    pub(super) fn problems(&self) -> Vec<Message> {
         let lossy = lock(&self.shared.copy.lossy).clone();
         lossy
             .into_iter()
-            .chain(lock(&self.shared.state).troubles(Instant::now(), self.shared.sync.numeric_ids))
+            .chain(lock(&self.shared.state).problems(Instant::now(), self.shared.sync.numeric_ids))
             .collect()
     }
 

@@ -97,10 +97,10 @@ pub(super) struct ReceiverState {
     compared: Duration,
     /// When the owner became unreachable, and why.
     unreached: Option<(Instant, Message)>,
-    trouble: Option<Message>,
-    /// `trouble` was caused by a lost connection.
+    problem: Option<Message>,
+    /// `problem` was caused by a lost connection.
     lost: bool,
-    /// `trouble` keeps all files from arriving, although the connection works.
+    /// `problem` keeps all files from arriving, although the connection works.
     is_stuck: bool,
 }
 
@@ -141,7 +141,7 @@ impl ReceiverState {
             comparing: now,
             compared: Duration::ZERO,
             unreached: None,
-            trouble: None,
+            problem: None,
             lost: false,
             is_stuck: false,
         }
@@ -276,7 +276,7 @@ impl ReceiverState {
 
     /// This copy's record, if it has all announced changes.
     pub(super) fn reached(&self) -> Option<Replica> {
-        let sound = self.covered == self.needs && !self.needs_comparison && self.trouble.is_none();
+        let sound = self.covered == self.needs && !self.needs_comparison && self.problem.is_none();
         let has_all = self.deferred().files == 0;
         self.reaches.filter(|_| has_all && sound && !self.needs_repair())
     }
@@ -314,8 +314,8 @@ impl ReceiverState {
     pub(super) fn progressed(&mut self, left: Amount) -> ReceiverReport {
         self.left = left;
         // Clear a connection error now, not after the comparison, which may take hours.
-        let ended = self.trouble.take_if(|_| self.lost && !self.needs_comparison);
-        ReceiverReport { left, trouble: ended.map(|_| String::new()), ..ReceiverReport::default() }
+        let ended = self.problem.take_if(|_| self.lost && !self.needs_comparison);
+        ReceiverReport { left, problem: ended.map(|_| String::new()), ..ReceiverReport::default() }
     }
 
     /// Records the end of a comparison, successful or not.
@@ -325,7 +325,7 @@ impl ReceiverState {
 
     /// The batches that were taken are committed.
     pub(super) fn committed(&mut self) -> ReceiverReport {
-        if !self.needs_comparison && self.trouble.is_none() {
+        if !self.needs_comparison && self.problem.is_none() {
             self.arrived = self.taken;
             if self.last && self.deferred().files == 0 {
                 // Clear the backlog now: a takeover reports it, and the owner may die before
@@ -351,10 +351,10 @@ impl ReceiverState {
             (self.repairing, self.by_content) = (0, false);
         }
         self.pause = AGAIN.first;
-        self.trouble = None;
+        self.problem = None;
         self.arrived = self.taken;
-        let trouble = Some(String::new());
-        ReceiverReport { done: self.arrived, compared: true, trouble, ..ReceiverReport::default() }
+        let problem = Some(String::new());
+        ReceiverReport { done: self.arrived, compared: true, problem, ..ReceiverReport::default() }
     }
 
     /// A task has failed, so a comparison is needed.
@@ -371,12 +371,12 @@ impl ReceiverState {
         }
         self.compare_at = self.compare_at.min(now + self.pause);
         self.pause = AGAIN.after(self.pause);
-        self.trouble = Some(text.clone());
+        self.problem = Some(text.clone());
         self.lost = matches!(fault, RsyncError::Lost(_));
         self.is_stuck = matches!(fault, RsyncError::All(_));
         let mut messages = MessageTable::default();
-        let trouble = Some(messages.add(text));
-        ReceiverReport { done: self.arrived, trouble, messages, ..ReceiverReport::default() }
+        let problem = Some(messages.add(text));
+        ReceiverReport { done: self.arrived, problem, messages, ..ReceiverReport::default() }
     }
 
     /// How far the local copy lags behind the owner's.
@@ -406,17 +406,17 @@ impl ReceiverState {
         }
     }
 
-    pub(super) fn troubles(&self, now: Instant, has_numeric_ids: bool) -> Vec<Message> {
+    pub(super) fn problems(&self, now: Instant, has_numeric_ids: bool) -> Vec<Message> {
         let unreached = self.unreached.as_ref().filter(|(since, _)| now - *since >= GRACE_PERIOD);
         let owner = &self.owner;
         let unreached = unreached.map(|(_, why)| msg!(sync_not_receiving, owner, why));
         // While disconnected, hide a transfer error caused by that: the connection's own error
         // explains more.
-        let trouble = self.trouble.clone().filter(|_| self.is_connected || !self.lost);
+        let problem = self.problem.clone().filter(|_| self.is_connected || !self.lost);
         unreached
             .into_iter()
             .chain(crate::accounts::mismatch(&self.accounts, owner, has_numeric_ids))
-            .chain(trouble)
+            .chain(problem)
             .collect()
     }
 
@@ -437,14 +437,14 @@ impl ReceiverState {
 
     /// Whether the owner's changes arrive. A fault that stops them all ends that before `lag` does.
     pub(super) fn follows(&self, now: Instant, lag: Duration) -> bool {
-        let is_stuck = self.is_stuck && self.trouble.is_some();
+        let is_stuck = self.is_stuck && self.problem.is_some();
         self.behind(now, lag).is_none() && !(is_stuck && self.report(now).files > 0)
     }
 
     /// Whether the first comparison is pending or in progress, and nothing is known to be wrong.
     pub(super) fn is_unverified(&self, now: Instant, lag: Duration) -> bool {
         let lacks_nothing = self.is_connected && self.report(now).files == 0;
-        !self.is_complete && self.trouble.is_none() && (lacks_nothing || self.age(now) < lag)
+        !self.is_complete && self.problem.is_none() && (lacks_nothing || self.age(now) < lag)
     }
 }
 
@@ -491,10 +491,10 @@ mod tests {
             state.connected(now);
             state.failed(&fault, now);
             state.comparing(now);
-            assert_eq!(state.troubles(now, false).len(), 1);
+            assert_eq!(state.problems(now, false).len(), 1);
             let progress_report = state.progressed(Amount { files: 9, bytes: 9 });
-            assert_eq!(state.troubles(now, false).len(), stays);
-            assert_eq!(progress_report.trouble.is_none(), stays == 1, "the owner shows the same");
+            assert_eq!(state.problems(now, false).len(), stays);
+            assert_eq!(progress_report.problem.is_none(), stays == 1, "the owner shows the same");
         }
     }
 }

@@ -93,7 +93,7 @@ impl RecordWriter {
         if self.file.update(change) {
             let request = ControlRequest {
                 name: Some(self.group.clone()),
-                ..ControlRequest::of(Order::Told)
+                ..ControlRequest::of(Order::Report)
             };
             // If this fails, the engine reads the record at its next start or with the next report.
             let _ = Client::connect(&self.runtime).and_then(|mut engine| engine.send(&request));
@@ -101,7 +101,7 @@ impl RecordWriter {
     }
 
     /// A problem that needs an administrator.
-    pub(super) fn trouble(&self) -> Option<Message> {
+    pub(super) fn problem(&self) -> Option<Message> {
         let Some(why) = self.with(|record| record.live.unsaved.clone()) else {
             let place = self.place.display();
             return is_full(&self.place).then(|| msg!(sync_state_disk_full, place));

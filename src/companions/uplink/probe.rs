@@ -43,17 +43,17 @@ pub(super) enum UplinkResult {
     /// The Internet is unreachable.
     Bad(Message),
     /// A local problem prevented the probe.
-    NotAsked(Message),
+    NotRun(Message),
 }
 
 impl UplinkCheck {
-    pub(super) fn ask(&self) -> UplinkResult {
+    pub(super) fn run(&self) -> UplinkResult {
         let egress = Egress { index: self.next_hop.index, mark: self.mark, names: None };
         let Uplink { targets, dns, dns_name, http, timeout, .. } = &self.uplink;
         let name = dns_name.clone();
         let dns_result = (!dns.is_empty()).then(|| {
-            let ask = move |server, limit| latido_checks::ask_names(server, &name, limit);
-            first_reply(&self.sorted(dns), *timeout, egress, ask)
+            let run = move |server, limit| latido_checks::run_names(server, &name, limit);
+            first_reply(&self.sorted(dns), *timeout, egress, run)
         });
         // Accept a remote name server's reply alone only if no ping target has ever replied (ICMP
         // may be blocked). Otherwise the targets decide, because some routers intercept all DNS.
@@ -65,9 +65,9 @@ impl UplinkCheck {
             true => None,
             false if others.is_empty() => {
                 let why = msg!(uplink_targets_near);
-                return UplinkResult::NotAsked(why);
+                return UplinkResult::NotRun(why);
             }
-            false => Some(first_reply(&others, *timeout, egress, latido_checks::ask_echo)),
+            false => Some(first_reply(&others, *timeout, egress, latido_checks::run_echo)),
         };
         let names = match (&dns_result, &reached) {
             (_, Some(Err(CheckError::Bad(_)))) if remote_dns_replied && self.echoes => {
@@ -75,9 +75,8 @@ impl UplinkCheck {
                 return UplinkResult::Bad(why);
             }
             (Some(Ok(server)), _) if remote_dns_replied => Some(*server),
-            (_, Some(Err(CheckError::NotAsked(why))))
-            | (Some(Err(CheckError::NotAsked(why))), _) => {
-                return UplinkResult::NotAsked(why.clone());
+            (_, Some(Err(CheckError::NotRun(why)))) | (Some(Err(CheckError::NotRun(why))), _) => {
+                return UplinkResult::NotRun(why.clone());
             }
             (None | Some(Err(_)), None) | (_, Some(Err(_))) => {
                 return self.diagnose_silence(egress);
@@ -90,7 +89,7 @@ impl UplinkCheck {
         };
         if let Some(page) = http {
             let limit = CheckLimit::within(*timeout).by(Egress { names, ..egress });
-            match latido_checks::ask_page(page, self.uplink.http_contains.as_deref(), limit) {
+            match latido_checks::run_page(page, self.uplink.http_contains.as_deref(), limit) {
                 Ok(_) => {}
                 Err(CheckError::Bad(why)) => {
                     return UplinkResult::Bad(msg!(
@@ -99,8 +98,8 @@ impl UplinkCheck {
                         text = why
                     ));
                 }
-                Err(CheckError::NotAsked(why)) => {
-                    return UplinkResult::NotAsked(msg!(
+                Err(CheckError::NotRun(why)) => {
+                    return UplinkResult::NotRun(msg!(
                         labelled,
                         label = Redacted::url(page),
                         text = why
@@ -131,7 +130,7 @@ impl UplinkCheck {
         };
         let answers = match self.next_hop.mac {
             Some(mac) => answers_arp(self.next_hop.index, (mac, self.next_hop.own), router),
-            None => latido_checks::ask_echo(router, CheckLimit::within(ROUTER_TIMEOUT).by(egress))
+            None => latido_checks::run_echo(router, CheckLimit::within(ROUTER_TIMEOUT).by(egress))
                 .is_ok(),
         };
         UplinkResult::Bad(match answers {
@@ -147,20 +146,20 @@ fn first_reply(
     hosts: &[Ipv4Addr],
     timeout: Duration,
     egress: Egress,
-    ask: impl Fn(Ipv4Addr, CheckLimit) -> CheckResult + Clone + Send + 'static,
+    run: impl Fn(Ipv4Addr, CheckLimit) -> CheckResult + Clone + Send + 'static,
 ) -> Result<Ipv4Addr, CheckError> {
     let limit = CheckLimit::within(timeout).by(egress);
     let (started, stagger) = (Instant::now(), timeout / (hosts.len() as u32 + 1));
     let (sender, answers) = channel();
-    let mut last = CheckError::NotAsked(msg!(uplink_no_target));
+    let mut last = CheckError::NotRun(msg!(uplink_no_target));
     let mut in_flight = 0;
     for number in 0..=hosts.len() {
         if let Some(host) = hosts.get(number).copied() {
-            let (sender, ask) = (sender.clone(), ask.clone());
-            let probe = move || _ = sender.send((host, ask(host, limit)));
+            let (sender, run) = (sender.clone(), run.clone());
+            let probe = move || _ = sender.send((host, run(host, limit)));
             match thread::start("way", STACK_BYTES, probe) {
                 Ok(_) => in_flight += 1,
-                Err(error) => last = CheckError::NotAsked(msg!(uplink_no_thread, error)),
+                Err(error) => last = CheckError::NotRun(msg!(uplink_no_thread, error)),
             }
         }
         // After the last probe, wait for the remaining time. The threads exit at their timeout.
@@ -174,7 +173,7 @@ fn first_reply(
                 Ok((_, Err(why))) => {
                     in_flight -= 1;
                     // A failed probe takes precedence over one that could not be sent.
-                    if !matches!((&last, &why), (CheckError::Bad(_), CheckError::NotAsked(_))) {
+                    if !matches!((&last, &why), (CheckError::Bad(_), CheckError::NotRun(_))) {
                         last = why;
                     }
                 }

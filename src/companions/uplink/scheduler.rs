@@ -209,8 +209,8 @@ impl UplinkLoop {
                 (slot.uplink.clone(), uplink_routes::table(number), slot.last_responder);
             let check = UplinkCheck { uplink, next_hop, mark, last_responder, echoes: slot.echoes };
             let (sender, generation) = (self.sender.clone(), slot.generation);
-            let ask = move || _ = sender.send(UplinkEvent::Answer(number, generation, check.ask()));
-            match thread::start("way", STACK_BYTES, ask) {
+            let run = move || _ = sender.send(UplinkEvent::Answer(number, generation, check.run()));
+            match thread::start("way", STACK_BYTES, run) {
                 Ok(_) => slot.probing = true,
                 Err(error) => slot.probe_error = Some(msg!(uplink_no_thread, error)),
             }
@@ -236,7 +236,7 @@ impl UplinkLoop {
                 )
             }
             UplinkResult::Bad(why) => (false, why),
-            UplinkResult::NotAsked(why) => {
+            UplinkResult::NotRun(why) => {
                 if slot.probe_error.as_ref() != Some(&why) {
                     println!("{} cannot be tested: {why}", slot.uplink.name);
                 }
@@ -297,7 +297,7 @@ impl UplinkLoop {
         let mut messages = MessageTable::default();
         let uplinks = Some(self.report(&mut messages));
         let why = self.verdict.bad.as_ref().map(|why| messages.add(why));
-        ControlRequest { uplinks, why, messages, ..ControlRequest::of(Order::Told) }.fitted()
+        ControlRequest { uplinks, why, messages, ..ControlRequest::of(Order::Report) }.fitted()
     }
 
     /// Reports to the engine, and applies the manual selection in its reply.
@@ -319,7 +319,7 @@ impl UplinkLoop {
     }
 
     /// The problems that need an administrator.
-    pub(super) fn troubles(&self) -> Vec<Message> {
+    pub(super) fn problems(&self) -> Vec<Message> {
         let refused = self.router.refused.iter().flatten().cloned();
         let untestable = self.slots.iter().filter_map(|slot| {
             let why = slot.probe_error.as_ref()?;

@@ -73,7 +73,7 @@ impl UplinkLoop {
             not_best: self.not_best().map(|why| messages.add(&why)),
             none: self.all_down.then(|| messages.add(&self.failure_reasons())),
             name_server: self.name_server(),
-            troubles: messages.add_all(&self.troubles()),
+            problems: messages.add_all(&self.problems()),
             notes: messages.add_all(&self.router.notes),
         }
     }

@@ -3,7 +3,7 @@ use latido_api::{ControlRequest, Order};
 
 /// Requests the companion's settings.
 pub(super) fn request() -> ControlRequest {
-    ControlRequest::of(Order::Desk)
+    ControlRequest::of(Order::Web)
 }
 
 pub(super) fn status() -> ControlRequest {

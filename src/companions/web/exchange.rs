@@ -232,7 +232,7 @@ async fn connect(
 ) -> Result<(GreetedPeer, Option<PathInUse>), Message> {
     let paths = paths_to(web, node);
     let last = web.with_peer(node, |it| it.place).flatten().map(|it| it.ip().to_string());
-    let named = web.settings.desk.page.iter().flat_map(|page| &page.nodes);
+    let named = web.settings.web.page.iter().flat_map(|page| &page.nodes);
     let hosts = candidates(&paths, last.iter().chain(named).map(String::as_str));
     let (runtime, state, name) = (tokio::runtime::Handle::current(), web.clone(), node.to_owned());
     let greet = move |stream, _: &str| runtime.block_on(greet(&state, &name, stream));

@@ -8,7 +8,7 @@ use super::view::View;
 use super::{page, routes};
 use hyper::Version;
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
-use latido_api::DeskReport;
+use latido_api::WebReport;
 use latido_messages::Language;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ pub fn exchange(data: &[u8]) {
     let (connection, _engine) = UnixStream::pair().expect("a socket");
     let (engine, _events) = EngineClient::connect(connection).expect("a connection");
     let (node, nodes) = ("pi".to_owned(), vec!["pi".to_owned(), "laptop".to_owned()]);
-    let known = DeskReport { node, nodes, place: "/nonexistent".into(), ..DeskReport::default() };
+    let known = WebReport { node, nodes, place: "/nonexistent".into(), ..WebReport::default() };
     let web = Arc::new(WebState::new(known, engine));
     let status = update.status.clone().map(Arc::new);
     exchange::take(&web, "laptop", update.clone());

@@ -44,7 +44,7 @@ mod view;
 mod watches;
 pub mod witness;
 
-pub use ddns::{ASKED_AGAIN, NameReport, names_told};
+pub use ddns::{ASKED_AGAIN, NameReport, name_reports};
 pub use login::hash;
 pub use notify::{OpenIncident, open_notices, way_labels};
 pub use tls::certificate_problem;
@@ -52,7 +52,7 @@ pub use tls_test::test_tls;
 
 use engine::EngineClient;
 use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
-use latido_api::{Client, DeskReport};
+use latido_api::{Client, WebReport};
 use latido_config::{Mail, NotifyMethod};
 use latido_platform::launcher::ProgramList;
 use latido_platform::role::CompanionRole;
@@ -73,7 +73,7 @@ pub fn sample_pages() -> Vec<(String, String)> {
 
 /// The entry point of the process. Returns the exit code.
 pub fn run() -> u8 {
-    companion::main(c"latido-desk", AfterEngine::Killed, Client::desk, role, |client, settings| {
+    companion::main(c"latido-desk", AfterEngine::Killed, Client::web, role, |client, settings| {
         match tokio::runtime::Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => runtime.block_on(serve(client.into_stream(), settings)),
             Err(error) => CompanionExit::Failed(format!("cannot create an event loop: {error}")),
@@ -82,9 +82,9 @@ pub fn run() -> u8 {
 }
 
 /// The companion's own user, with a launcher if notifications need external programs.
-fn role(settings: &DeskReport) -> Privileges {
+fn role(settings: &WebReport) -> Privileges {
     let mut list = ProgramList::default();
-    for notify in &settings.desk.notify {
+    for notify in &settings.web.notify {
         match &notify.way {
             NotifyMethod::Exec { command } => list.commands.push(command.clone()),
             NotifyMethod::Mail(mail) if mail.server.is_none() => {
@@ -97,7 +97,7 @@ fn role(settings: &DeskReport) -> Privileges {
     Privileges::Role(CompanionRole::Web, has_programs.then_some(list))
 }
 
-async fn serve(connection: UnixStream, settings: DeskReport) -> CompanionExit {
+async fn serve(connection: UnixStream, settings: WebReport) -> CompanionExit {
     let (engine, events) = match EngineClient::connect(connection) {
         Ok(connected) => connected,
         Err(error) => {
@@ -105,8 +105,8 @@ async fn serve(connection: UnixStream, settings: DeskReport) -> CompanionExit {
             return CompanionExit::Failed(why);
         }
     };
-    for trouble in &settings.troubles {
-        println!("{trouble}");
+    for problem in &settings.problems {
+        println!("{problem}");
     }
     let web = Arc::new(WebState::new(settings, engine));
     tokio::spawn(exchange::run(web.clone()));

@@ -182,7 +182,7 @@ impl WebRequest<'_> {
     }
 
     fn must_log_in(&self) -> bool {
-        let page = self.web.settings.desk.page.as_ref();
+        let page = self.web.settings.web.page.as_ref();
         self.session.is_none() && page.is_some_and(|page| page.login)
     }
 
@@ -384,7 +384,7 @@ impl WebRequest<'_> {
     fn html(&self, status: StatusCode, text: String) -> WebResponse {
         let mut answer = plain(status, HTML, text);
         // Let the page connect to other nodes' pages, which it tries if its own address fails.
-        let listen = self.web.settings.desk.page.iter().flat_map(|page| &page.listen);
+        let listen = self.web.settings.web.page.iter().flat_map(|page| &page.listen);
         let ports: String = listen.map(|at| format!(" *:{}", at.port())).collect();
         set_header(&mut answer, CONTENT_SECURITY_POLICY, &format!("{POLICY}{ports}"));
         answer
@@ -411,7 +411,7 @@ impl WebRequest<'_> {
             let text = "cannot use the page's certificate: see `latido status`\n";
             return plain(StatusCode::SERVICE_UNAVAILABLE, "text/plain", text);
         }
-        let page = self.web.settings.desk.page.as_ref();
+        let page = self.web.settings.web.page.as_ref();
         let secure = page.is_some_and(|page| page.tls.is_some()) && !self.peer.secure;
         let host = self.head.get(HOST).and_then(|value| value.to_str().ok());
         match host.filter(|_| secure) {

@@ -44,7 +44,7 @@ struct ServerState {
 /// Serves until the process exits.
 pub(super) async fn run(web: Arc<WebState>) {
     tls::start(&web);
-    let settings = &web.settings.desk;
+    let settings = &web.settings.web;
     // Metrics without their own `listen` use the page's addresses.
     let metrics_listen = settings.metrics.as_ref().map(|metrics| &metrics.listen);
     let here =
@@ -175,7 +175,7 @@ async fn handle(
         return;
     }
     let web = shared.web;
-    let by_tls = web.settings.desk.page.as_ref().is_some_and(|page| page.tls.is_some());
+    let by_tls = web.settings.web.page.as_ref().is_some_and(|page| page.tls.is_some());
     // Do not serve the page without its certificate, which protects passwords. Other routes stay.
     let usable = !by_tls || web.certificate.is_usable();
     let scope = RouteScope { page: scope.page && usable, ..scope };

@@ -14,7 +14,7 @@ use super::watches::OverviewCache;
 use latido_api::health::HealthState;
 use latido_api::history::{self, Record};
 use latido_api::report::Report;
-use latido_api::{ControlReply, ControlRequest, DeskReport, EventsReport, Order};
+use latido_api::{ControlReply, ControlRequest, EventsReport, Order, WebReport};
 use latido_messages::{Message, msg};
 use latido_platform::seal::open;
 use latido_platform::thread::lock;
@@ -43,7 +43,7 @@ pub(super) type Users = Arc<[(String, String)]>;
 /// The state shared by all tasks.
 pub(super) struct WebState {
     /// The settings received from the engine at start-up.
-    pub(super) settings: DeskReport,
+    pub(super) settings: WebReport,
     pub(super) engine: EngineClient,
     /// The cluster as this node sees it.
     status: Mutex<Option<(Arc<Report>, Instant)>>,
@@ -126,7 +126,7 @@ impl PeerState {
 }
 
 impl WebState {
-    pub(super) fn new(settings: DeskReport, engine: EngineClient) -> WebState {
+    pub(super) fn new(settings: WebReport, engine: EngineClient) -> WebState {
         let names = settings.nodes.iter().filter(|node| **node != settings.node);
         let others = names.map(|node| (node.clone(), PeerState::default())).collect();
         let (notifier, authenticator) = (SharedNotifier::new(&settings), Authenticator::default());
@@ -230,7 +230,7 @@ impl WebState {
         if at.elapsed() <= max_age {
             return known;
         }
-        let report = self.engine.ask::<DeskReport>(&engine_requests::request()).await;
+        let report = self.engine.ask::<WebReport>(&engine_requests::request()).await;
         if let Ok(report) = &report {
             lock(&self.keys).clone_from(&report.keys);
             *lock(&self.pem) = PemFiles::of(report);
@@ -337,10 +337,10 @@ impl WebState {
     }
 
     /// The companion's own problems, with their remedies.
-    pub(super) fn troubles(&self) -> Vec<Message> {
+    pub(super) fn problems(&self) -> Vec<Message> {
         let refused = lock(&self.refused).clone().filter(|(_, at)| at.elapsed() < REFUSAL_SHOWN);
         let mut all: Vec<Message> = refused.map(|(why, _)| why).into_iter().collect();
-        all.extend(self.settings.troubles.iter().map(|text| self.settings.messages.get(text)));
+        all.extend(self.settings.problems.iter().map(|text| self.settings.messages.get(text)));
         let others = lock(&self.others);
         all.extend(others.iter().filter(|(_, other)| !other.is_reachable()).filter_map(
             |(name, other)| {

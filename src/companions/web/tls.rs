@@ -2,7 +2,7 @@
 //! self-signed one created at the first start.
 use super::state::WebState;
 use super::view::now;
-use latido_api::DeskReport;
+use latido_api::WebReport;
 use latido_config::Tls;
 use latido_messages::{Message, msg};
 use latido_platform::calendar::Calendar;
@@ -37,7 +37,7 @@ pub(super) struct PemFiles(Result<(String, String), Message>);
 
 impl PemFiles {
     /// The configured certificate and key.
-    pub(super) fn of(report: &DeskReport) -> PemFiles {
+    pub(super) fn of(report: &WebReport) -> PemFiles {
         let texts = report.certificate.clone().unwrap_or_default();
         PemFiles(report.certificate_error.clone().map_or(Ok(texts), Err))
     }
@@ -100,7 +100,7 @@ impl PageCertificate {
         Ok(())
     }
 
-    fn use_own(&self, settings: &DeskReport, is_fallback: bool) -> Result<(), Message> {
+    fn use_own(&self, settings: &WebReport, is_fallback: bool) -> Result<(), Message> {
         let own = PemFiles(own(&settings.place, &settings.nodes)).load()?;
         *lock(&self.0) = Some(LoadedCertificate { expires: None, is_fallback, ..own });
         Ok(())
@@ -110,7 +110,7 @@ impl PageCertificate {
 /// Loads the certificate, if the page has one, and watches for renewals.
 pub(super) fn start(web: &Arc<WebState>) {
     let web = web.clone();
-    match web.settings.desk.page.as_ref().and_then(|page| page.tls.clone()) {
+    match web.settings.web.page.as_ref().and_then(|page| page.tls.clone()) {
         None => {}
         Some(Tls::Own) => {
             if let Err(why) = web.certificate.use_own(&web.settings, false) {

@@ -49,7 +49,7 @@ pub(super) struct View {
     /// The subject and headline of each unacknowledged incident.
     pub(super) open: Vec<(String, Message)>,
     /// The companion's own problems, with their remedies.
-    pub(super) troubles: Vec<Message>,
+    pub(super) problems: Vec<Message>,
     /// When the page's certificate expires, in seconds since 1970, if one was configured.
     pub(super) certificate_expires: Option<i64>,
     /// The addresses at which each node itself serves this page. An open page fails over to them.
@@ -111,7 +111,7 @@ impl View {
             certificate_expires: web.certificate.expires(),
             pages: web.pages(),
             health_since: lock(&web.health_since).clone(),
-            troubles: web.troubles(),
+            problems: web.problems(),
             status,
             ..View::default()
         }

@@ -111,18 +111,18 @@ pub struct OwnAddress {
     /// The address.
     pub address: IpAddr,
     /// The fix.
-    pub cure: Message,
+    pub fix: Message,
 }
 
 impl OwnAddress {
     pub(super) fn at(socket: &mut NetlinkSocket, place: &IfAddress) -> OwnAddress {
         let address = place.address;
         if place.lifetime != Lifetime::FOREVER {
-            return OwnAddress { address, cure: msg!(address_own_dynamic) };
+            return OwnAddress { address, fix: msg!(address_own_dynamic) };
         }
         let link = socket.link_by_index(place.index).ok().flatten();
         let name = link.map_or_else(|| "INTERFACE".to_owned(), |link| link.name);
-        OwnAddress { address, cure: msg!(address_own_static, address, prefix = place.prefix, name) }
+        OwnAddress { address, fix: msg!(address_own_static, address, prefix = place.prefix, name) }
     }
 
     /// A description of the problem.
@@ -132,7 +132,7 @@ impl OwnAddress {
 
     /// The problem and the fix in one line.
     pub fn message(&self) -> Message {
-        msg!(labelled, label = self.problem(), text = self.cure)
+        msg!(labelled, label = self.problem(), text = self.fix)
     }
 }
 

@@ -318,7 +318,7 @@ impl Resources {
     }
 
     /// Sets the callback for address conflicts. Only the first call has an effect.
-    pub fn tell_contests(&self, on_conflict: impl Fn(AddressConflict) + Send + Sync + 'static) {
+    pub fn on_conflict(&self, on_conflict: impl Fn(AddressConflict) + Send + Sync + 'static) {
         let _ = self.shared.on_conflict.set(Box::new(on_conflict));
     }
 
@@ -338,17 +338,17 @@ impl Resources {
     }
 
     /// Adds variables to the scripts' environment. Only the first call has an effect.
-    pub fn tell_scripts(&self, environment: &[(String, String)]) {
+    pub fn set_script_environment(&self, environment: &[(String, String)]) {
         let _ = self.shared.environment.set(environment.to_vec());
     }
 
     /// Sets the callback for repeated failures. Only the first call has an effect.
-    pub fn tell_troubles(&self, listener: impl Fn(RepeatedFailure) + Send + Sync + 'static) {
+    pub fn on_repeated_failure(&self, listener: impl Fn(RepeatedFailure) + Send + Sync + 'static) {
         let _ = self.shared.listener.set(Box::new(listener));
     }
 
     /// Sets the callback for changes of a group's health. Only the first call has an effect.
-    pub fn tell_health(&self, listener: impl Fn(GroupId, LocalHealth) + Send + Sync + 'static) {
+    pub fn on_health(&self, listener: impl Fn(GroupId, LocalHealth) + Send + Sync + 'static) {
         let _ = self.shared.health_listener.set(Box::new(listener));
     }
 

@@ -57,7 +57,7 @@ impl Unpromoted {
 
 impl Orders {
     /// Passes the current roles to the group's worker.
-    pub fn tell_roles(&self, group: GroupId, roles: Roles) {
+    pub fn report_roles(&self, group: GroupId, roles: Roles) {
         self.give(group, ResourceOrder::Roles(roles));
     }
 }

@@ -182,7 +182,7 @@ impl Worker {
             };
             self.log(Level::Error, index, &message);
             self.shared
-                .report_trouble(RepeatedFailure { group: self.id, failing: Some(failure_timeout) });
+                .report_problem(RepeatedFailure { group: self.id, failing: Some(failure_timeout) });
         }
     }
 

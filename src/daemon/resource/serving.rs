@@ -26,7 +26,7 @@ pub enum CheckAnswer {
     /// The check passes.
     Good,
     /// It could not be run, which is not a failure of the resource.
-    NotAsked,
+    NotRun,
     /// It has failed, but has not reached its failure threshold.
     Bad,
     /// It has reached the threshold, with the reason and the time of the first failure.
@@ -153,7 +153,7 @@ impl ServingRecord {
         let mut at = if stays { self.started + STAYS_UP } else { self.started };
         for (answer, check) in self.answers.iter().zip(&resource.checks) {
             match answer {
-                Some(CheckAnswer::Good | CheckAnswer::NotAsked) => {}
+                Some(CheckAnswer::Good | CheckAnswer::NotRun) => {}
                 Some(CheckAnswer::Bad | CheckAnswer::Failed(..)) => return None,
                 None => at = at.max(self.started + latido_config::span(check.timeout) + NOT_RUN),
             }
@@ -203,7 +203,7 @@ impl Worker {
             }
         }
         if self.up {
-            self.tell_health(self.local_health());
+            self.report_health(self.local_health());
         }
         next
     }
@@ -224,7 +224,7 @@ impl Worker {
         }
         let fails = self.watched.iter().any(|watched| watched.serving.failure().is_some());
         if !fails && std::mem::take(&mut self.failing) {
-            self.shared.report_trouble(RepeatedFailure { group: self.id, failing: None });
+            self.shared.report_problem(RepeatedFailure { group: self.id, failing: None });
         }
     }
 
@@ -244,7 +244,7 @@ impl Worker {
     }
 
     /// Reports the health to the engine if it has changed.
-    pub(super) fn tell_health(&mut self, health: LocalHealth) {
+    pub(super) fn report_health(&mut self, health: LocalHealth) {
         if std::mem::replace(&mut self.health, health) != health
             && let Some(listener) = self.shared.health_listener.get()
         {

@@ -177,9 +177,9 @@ impl ResourcesShared {
     }
 
     /// Reports the beginning or the end of repeated failures.
-    pub(super) fn report_trouble(&self, trouble: RepeatedFailure) {
+    pub(super) fn report_problem(&self, problem: RepeatedFailure) {
         if let Some(listener) = self.listener.get() {
-            listener(trouble);
+            listener(problem);
         }
     }
 

@@ -126,7 +126,7 @@ impl Worker {
             ResourceSpec::Address(_) | ResourceSpec::Ipvs(_) => None,
             ResourceSpec::Run(_) => Some(self.program_status(index)),
             _ if self.is_mute(&self.group.resources[index]) => self.process_status(index),
-            _ => self.ask(index, limit),
+            _ => self.run_status(index, limit),
         }
     }
 
@@ -181,10 +181,10 @@ impl Worker {
     }
 
     /// Starts a status query. Returns a status only if it is certain without one.
-    fn ask(&mut self, index: usize, limit: Duration) -> Option<StatusResult> {
+    fn run_status(&mut self, index: usize, limit: Duration) -> Option<StatusResult> {
         let resource = &self.group.resources[index];
         let label = self.label(resource);
-        let asked = ScriptKind::locate(&resource.kind).and_then(|program| {
+        let ran = ScriptKind::locate(&resource.kind).and_then(|program| {
             let (child, pipe) = self
                 .launch(Some(index), &program, "status", limit)
                 .map_err(|error| msg!(resource_status_not_run, error))?;
@@ -193,7 +193,7 @@ impl Worker {
             let began_in_maintenance = self.shared.is_maintained();
             Ok(PendingStatus { child, output, program, deadline, began_in_maintenance })
         });
-        match asked {
+        match ran {
             Ok(pending_query) => self.watched[index].pending_query = Some(pending_query),
             // On a standby, the readiness check reports a missing program.
             Err(_) if !self.up && !self.unpromoted.runs_here(index) => {}

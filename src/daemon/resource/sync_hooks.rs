@@ -25,7 +25,7 @@ const START_WAIT: Duration = Duration::from_secs(2);
 
 impl Resources {
     /// Sets the hook for file sync. Only the first call has an effect.
-    pub fn tell_carrier(
+    pub fn on_carry(
         &self,
         carrier: impl Fn(&str, DataPhase, Duration, &dyn Fn() -> bool) + Send + Sync + 'static,
     ) {
@@ -36,7 +36,7 @@ impl Resources {
 impl Worker {
     /// Calls the hook before the first resource starts.
     pub(super) fn data_begins(&self) {
-        self.tell_carrier(DataPhase::Begins, START_WAIT, ScriptAbort::OnStop);
+        self.notify_carrier(DataPhase::Begins, START_WAIT, ScriptAbort::OnStop);
     }
 
     /// Calls the hook after the last resource has stopped. `ran`: the group had been started here.
@@ -44,11 +44,11 @@ impl Worker {
         // After a lost lease there is no time, and another node may already run the group.
         if ran && !self.killed {
             let limit = self.group.resources.iter().map(|resource| resource.stop_timeout).max();
-            self.tell_carrier(DataPhase::Ended, limit.unwrap_or(START_WAIT), ScriptAbort::OnQuit);
+            self.notify_carrier(DataPhase::Ended, limit.unwrap_or(START_WAIT), ScriptAbort::OnQuit);
         }
     }
 
-    fn tell_carrier(&self, moment: DataPhase, limit: Duration, abort: ScriptAbort) {
+    fn notify_carrier(&self, moment: DataPhase, limit: Duration, abort: ScriptAbort) {
         if let Some(carrier) = self.shared.carrier.get() {
             carrier(&self.group.name, moment, limit, &|| abort.is_due(&self.slots));
         }

@@ -162,7 +162,7 @@ impl Worker {
             let (job, outcome) = match job {
                 Some(WorkerJob::Start(job)) => {
                     self.begin();
-                    self.tell_health(LocalHealth::default());
+                    self.report_health(LocalHealth::default());
                     self.data_begins();
                     self.install_table();
                     let mut failures = Vec::new();

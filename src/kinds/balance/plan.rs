@@ -66,11 +66,11 @@ impl ServerPlan {
         message: Message,
     ) -> bool {
         let Some(verdict) = self.verdicts.get_mut(check) else { return false };
-        let not_run = !finding.well && finding.bad_for_ms.is_none();
+        let not_run = !finding.passed && finding.bad_for_ms.is_none();
         let passes = match verdict.passes {
             before if not_run => before.filter(|passed| !passed),
             // The `fall` threshold applies only to a server that was passing.
-            before => Some(!finding.failed && (finding.well || before == Some(true))),
+            before => Some(!finding.failed && (finding.passed || before == Some(true))),
         };
         std::mem::replace(verdict, ServerVerdict { passes, not_run, message }).passes != passes
     }
@@ -321,9 +321,10 @@ mod tests {
         for (server, results) in plan.servers.iter_mut().zip(results) {
             server.exclusion = results.contains('d').then_some(Exclusion::Drained);
             for result in results.chars().filter(|result| !"dc".contains(*result)) {
-                let (well, failed) = (result == '+', result == '!');
+                let (passed, failed) = (result == '+', result == '!');
                 let bad_for_ms = "?!".contains(result).then_some(0);
-                let finding = CheckFinding { well, failed, bad_for_ms, ..CheckFinding::default() };
+                let finding =
+                    CheckFinding { passed, failed, bad_for_ms, ..CheckFinding::default() };
                 server.record(0, &finding, Message::default());
             }
         }

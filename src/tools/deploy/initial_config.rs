@@ -172,8 +172,8 @@ mod tests {
         let examples = ["[", "{", "serial", "listen", "webhook", "days", "time ="];
         let full =
             read(&examples.iter().fold(text, |it, start| it.replace(&format!("# {start}"), start)));
-        assert_eq!((full.groups[0].resources[1].checks.len(), full.desk.notify.len()), (1, 1));
-        assert!(full.desk.page.is_some() && full.drill.is_some_and(|it| it.is_due(6, 240)));
+        assert_eq!((full.groups[0].resources[1].checks.len(), full.web.notify.len()), (1, 1));
+        assert!(full.web.page.is_some() && full.drill.is_some_and(|it| it.is_due(6, 240)));
     }
 
     #[test]

@@ -125,7 +125,8 @@ pub struct KnownIssue {
     /// The problem.
     pub what: String,
     /// The fix.
-    pub cure: String,
+    #[serde(rename = "cure")]
+    pub fix: String,
 }
 
 /// Every profile, in the order of `boards/`.

@@ -105,7 +105,7 @@ impl LastingFiles {
     pub fn with_data(mut self, config: Option<&NodeConfig>, node: Option<&str>) -> LastingFiles {
         let Some(config) = config else { return self };
         let Ok(me) = config.find_node(node) else { return self };
-        if let Some(page) = config.desk.page.as_ref().filter(|page| page.users.exists()) {
+        if let Some(page) = config.web.page.as_ref().filter(|page| page.users.exists()) {
             self = self.with(FilePurpose::Users, &page.users);
         }
         for (volume, _) in config.volumes_on(me) {

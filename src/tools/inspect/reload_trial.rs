@@ -12,7 +12,7 @@ use std::time::Duration;
 const LAG: (Duration, Duration) = (Duration::from_millis(300), Duration::from_secs(3));
 
 /// Consults the guards about the configuration on disk. Returns the refusal, or a success with the
-/// warnings in `cure`.
+/// warnings in `fix`.
 ///
 /// # Errors
 /// The daemon does not answer.
@@ -47,8 +47,8 @@ fn consult(running: &RunningNode, is_forced: bool) -> ControlReply {
             }
             warnings.push(format!("{}; {}", objection.what, objection.fix).replace('\n', " "));
         }
-        let cure = (!warnings.is_empty()).then(|| warnings.join("\n"));
-        ControlReply { cure, ..ControlReply::done(None) }
+        let fix = (!warnings.is_empty()).then(|| warnings.join("\n"));
+        ControlReply { fix, ..ControlReply::done(None) }
     })
 }
 

@@ -74,7 +74,7 @@ pub(crate) fn ldirectord_cf(data: &[u8]) {
         let path = dir.write("ldirectord.cf", data);
         let lookup = |name: &str, _| vec![[10, 0, 0, name.len() as u8].into()];
         let (balance, found) = latido_import::read_ldirectord_cf(&path, lookup);
-        assert!(found.iter().all(|one| !one.render(true).is_empty() && !one.cure.is_empty()));
+        assert!(found.iter().all(|one| !one.render(true).is_empty() && !one.fix.is_empty()));
         assert_eq!(balance.is_none(), found.iter().any(|one| one.is_error()), "{found:?}");
         let Some(mut balance) = balance else { return };
         balance.services.iter_mut().for_each(|service| service.group = "ftp".to_owned());

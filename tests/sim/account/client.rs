@@ -45,7 +45,7 @@ impl World {
     pub(crate) fn ask_as_client(&mut self) {
         let Some(mut client) = self.client.take() else { return };
         for (group, changes) in client.changes.iter_mut().enumerate() {
-            let serving = (0..self.setup.nodes).filter(|node| self.serves_well(*node, group));
+            let serving = (0..self.setup.nodes).filter(|node| self.serves_healthily(*node, group));
             let nodes = serving.fold(0, |all, node| all | 1 << node) & !client.blocked_by;
             if changes.last().is_none_or(|(_, last)| *last != nodes) {
                 changes.push((self.now, nodes));

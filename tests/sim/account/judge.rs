@@ -140,7 +140,7 @@ impl AccountSite<'_> {
             let is_about = |it: &&PhoneLine| match it.is_outage {
                 true => it.subject == format!("group:{name}") && is_near(it.ended.unwrap_or(it.at)),
                 false => {
-                    it.tells_takeover_of(name) && (is_near(it.began) || is_near(it.began + LAG))
+                    it.notifies_takeover_of(name) && (is_near(it.began) || is_near(it.began + LAG))
                 }
             };
             // Without its peers, a node may tell an outage as a longer one, and then correct that.
@@ -163,10 +163,10 @@ impl AccountSite<'_> {
                 let is_its = it.is_outage && it.subject == format!("group:{name}");
                 it.began < failed + LAG
                     && (is_its && it.ended.unwrap_or(it.at) > to
-                        || it.tells_takeover_of(name) && it.at > to)
+                        || it.notifies_takeover_of(name) && it.at > to)
             };
-            let is_told = !ends.is_empty() || self.phone.iter().any(includes_it);
-            if !is_told && (is_due || !alarms.is_empty()) {
+            let is_notified = !ends.is_empty() || self.phone.iter().any(includes_it);
+            if !is_notified && (is_due || !alarms.is_empty()) {
                 return Err(format!("2: nobody is told that {span} is over"));
             }
             // After a power cut, a moment of service may be missing in the history.
@@ -188,10 +188,10 @@ impl AccountSite<'_> {
             }
             let is_online = |node| self.is_online(node, to, (to - from).min(100 * SECOND));
             let is_long = all.iter().any(|it| it.to - it.from > 90 * SECOND);
-            let was_told = |it: &PhoneLine| it.ended.is_none() && (from..to).contains(&it.at);
+            let was_notified = |it: &PhoneLine| it.ended.is_none() && (from..to).contains(&it.at);
             if is_long
                 && (0..self.reporters.len()).any(is_online)
-                && !self.phone.iter().any(was_told)
+                && !self.phone.iter().any(was_notified)
             {
                 return Err(format!("2: there is no alarm during {span}"));
             }

@@ -38,7 +38,7 @@ pub(super) fn channel() -> NotifyChannel {
 
 impl PhoneLine {
     /// Whether it is about a node, and says that another one has taken this group.
-    pub(super) fn tells_takeover_of(&self, group: &String) -> bool {
+    pub(super) fn notifies_takeover_of(&self, group: &String) -> bool {
         let has_moved = || self.claims(&[ids::notify_runs_now]).iter().any(|it| it.mentions(group));
         self.taken_over.contains(group) || self.subject.starts_with("node:") && has_moved()
     }

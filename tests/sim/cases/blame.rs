@@ -7,7 +7,7 @@ use latido_core::time::Duration;
 use latido_core::tracking::Tracking;
 use latido_sim::{Fault, World};
 
-fn tell(world: &mut World, inputs: [GroupInput; 2]) {
+fn report(world: &mut World, inputs: [GroupInput; 2]) {
     (0..2).for_each(|node| world.apply(Fault::Group(node, 0, inputs[node])));
 }
 
@@ -24,12 +24,12 @@ fn an_owner_gives_way_only_if_its_peer_alone_reaches_the_router() {
     ];
     for (answers, owner, is_apart) in cases {
         let mut world = all_on(with_health(2));
-        tell(&mut world, [GroupInput::LanLinks(LinkSet(1)); 2]);
+        report(&mut world, [GroupInput::LanLinks(LinkSet(1)); 2]);
         for (from, to) in [(0, 1), (1, 0)] {
             world.apply(Fault::Cut { link: 0, from, to, cut: true });
         }
         run(&mut world, 2 * SECOND);
-        tell(&mut world, answers.map(GroupInput::Lan));
+        report(&mut world, answers.map(GroupInput::Lan));
         run(&mut world, 2 * SECOND);
         assert_eq!(world.serving(0), [0], "not at once: {answers:?}");
         run(&mut world, 3 * SECOND);
@@ -41,7 +41,7 @@ fn an_owner_gives_way_only_if_its_peer_alone_reaches_the_router() {
 #[test]
 fn each_node_gets_one_turn_when_a_tracked_check_fails_everywhere() {
     let mut world = all_on(with_health(2));
-    tell(&mut world, [GroupInput::TurnLength(Duration::from_millis(10_000)); 2]);
+    report(&mut world, [GroupInput::TurnLength(Duration::from_millis(10_000)); 2]);
     for node in [1, 0] {
         world.apply(Fault::Tracked(node, 0, Tracking::Failing));
         run(&mut world, SECOND);

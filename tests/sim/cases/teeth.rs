@@ -240,8 +240,8 @@ fn teeth() {
             command.args(["teeth::teeth", "--exact", "--nocapture"]);
             let done = command.env("LATIDO_SIM_MUTATION", &mutation).output().unwrap();
             let text = String::from_utf8_lossy(&done.stdout);
-            let told = |line: &&str| line.starts_with(&mutation) || line.starts_with("    ");
-            text.lines().filter(told).for_each(|line| println!("{line}"));
+            let reported = |line: &&str| line.starts_with(&mutation) || line.starts_with("    ");
+            text.lines().filter(reported).for_each(|line| println!("{line}"));
             if !done.status.success() {
                 let why = String::from_utf8_lossy(&done.stderr).into_owned();
                 missed.lock().unwrap().push(format!("{mutation}: {why}"));

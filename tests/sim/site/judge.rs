@@ -92,7 +92,7 @@ impl PairSite {
     }
 
     /// Whether a node that has just lost its peer can see no fault of its own.
-    fn feels_well(&self, node: usize) -> bool {
+    fn feels_healthy(&self, node: usize) -> bool {
         // A machine whose clock stands still learns of that only from its peer's frames.
         let is_awake =
             self.works(node) || self.machine_fault(node) == Some(MachineFault::PauseClock);
@@ -135,7 +135,8 @@ impl PairSite {
         };
         let is_cut =
             !is_heard(self, 0) && !is_heard(self, 1) || is_unheard(self, 0) || is_unheard(self, 1);
-        self.truth.is_blind |= is_deciding && is_cut && self.feels_well(0) && self.feels_well(1);
+        self.truth.is_blind |=
+            is_deciding && is_cut && self.feels_healthy(0) && self.feels_healthy(1);
         if self.truth.is_blind {
             self.world.data.ledger.excuse_all();
         }

@@ -138,7 +138,7 @@ fn doctor_suggests_the_missing_firewall_rule() {
         &["incoming heartbeats on eth0 broadcast may be dropped", "UDP port 694"],
     );
     // The suggested fix works.
-    let line = said.split("-> `nft ").nth(1).and_then(|cure| cure.split('`').next());
+    let line = said.split("-> `nft ").nth(1).and_then(|fix| fix.split('`').next());
     nft(line.unwrap_or_else(|| panic!("no line to add:\n{said}")));
     assert_contains(&firewall(), &["no rule is known to drop heartbeats"]);
 }

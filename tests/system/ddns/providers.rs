@@ -39,8 +39,8 @@ fn each_new_owner_updates_the_record_once() {
     });
     let page = Web::start(&scene, 8001, line_of(&lines));
     scene.start_and_settle();
-    let told = |count: usize| provider.got().get(count - 1).cloned();
-    let first = scene.wait("the provider to be told", || told(1));
+    let reported = |count: usize| provider.got().get(count - 1).cloned();
+    let first = scene.wait("the provider to be told", || reported(1));
     assert_eq!(first.line, "GET /nic/update?hostname=office.example.org&myip=203.0.113.1");
     // Base64 of `ana:open sesame`.
     assert_eq!(first.head("authorization"), "Basic YW5hOm9wZW4gc2VzYW1l");
@@ -54,12 +54,12 @@ fn each_new_owner_updates_the_record_once() {
     scene.wait("it to look again", || (page.got().len() > looked).then_some(()));
     assert_eq!(provider.got().len(), 1, "{:?}", provider.got());
     lines.lock().expect("no panic")[0] = "203.0.113.9";
-    let second = scene.wait("the provider to be told the new address", || told(2));
+    let second = scene.wait("the provider to be told the new address", || reported(2));
     assert!(second.line.ends_with("&myip=203.0.113.9"), "{}", second.line);
 
     scene.cut_power("pi");
     scene.settled("web", "laptop");
-    let third = scene.wait("the provider to be told by the other node", || told(3));
+    let third = scene.wait("the provider to be told by the other node", || reported(3));
     assert!(third.line.ends_with("&myip=203.0.113.2"), "{}", third.line);
     let asked = page.got();
     assert!(asked.iter().skip(1).any(|got| got.from == "10.77.0.2"), "{asked:?}");

@@ -94,9 +94,10 @@ fn both_nodes_report_the_owners_and_duration_of_a_split_brain() {
     pair.met();
     let both = pair.both_since(begin);
     for (node, from, peer) in [("pi", from[0], "laptop"), ("laptop", from[1], "pi")] {
-        let told = format!("node {peer} owned it at the same time as we did (split brain): for ");
-        let line = pair.logged(node, from, &["group web", &told, " there, ", "wins"]);
-        let rest = line.split(&told).nth(1).unwrap();
+        let reported =
+            format!("node {peer} owned it at the same time as we did (split brain): for ");
+        let line = pair.logged(node, from, &["group web", &reported, " there, ", "wins"]);
+        let rest = line.split(&reported).nth(1).unwrap();
         let (theirs, rest) = rest.split_once(" there, ").unwrap();
         let ours = rest.split(" here;").next().unwrap();
         let spans = [seconds(theirs), seconds(ours)];

@@ -126,9 +126,9 @@ fn confirm_dead_overrides_every_guard() {
         if !heard {
             pair.start("laptop");
         }
-        let told =
+        let reported =
             if heard { "0 reference hosts, pi reached 1" } else { "none of its reference hosts" };
-        pair.wait_problem("laptop", &["this node reaches", told]);
+        pair.wait_problem("laptop", &["this node reaches", reported]);
         pair.confirm_dead();
     }
 }

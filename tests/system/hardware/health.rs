@@ -32,11 +32,11 @@ fn a_node_with_a_read_only_disk_releases_its_groups_until_it_is_fixed() {
     scene.start_and_settle();
     on_pi(&scene, &["mount", "-o", "remount,ro", &card]);
     scene.settled("web", "laptop");
-    let told = scene.wait_status("pi", "the reason", |status: &Value| {
+    let reported = scene.wait_status("pi", "the reason", |status: &Value| {
         let problems = status["problems"].to_string();
         problems.contains("mounted read-only").then_some(problems)
     });
-    assert!(told.contains("pi is unhealthy"), "{told}");
+    assert!(reported.contains("pi is unhealthy"), "{reported}");
     // The alarm survives a reload. A new one would take ten minutes now.
     let from = scene.log("pi").len();
     scene.toml(&format!("{PAIR}{}", HEALTH.replace("lasts = \"1s\"", "lasts = \"10m\"")));

@@ -59,13 +59,13 @@ impl Observer {
         );
         for (node, host) in NODES.into_iter().zip(1..) {
             let socket = latido_api::socket_path(&scene.node(node).runtime_dir());
-            let troubled = Cell::new(0.0);
+            let problem_at = Cell::new(0.0);
             repeat(
                 1000,
                 Box::new(move |seen| {
                     let at = now();
                     for (view, serves) in
-                        views(&socket, ([10, 77, 0, host], 7694).into(), &troubled)
+                        views(&socket, ([10, 77, 0, host], 7694).into(), &problem_at)
                     {
                         note(seen, |seen| {
                             seen.claims.push((at, format!("{view} of {node}"), serves))
@@ -133,19 +133,19 @@ fn note(seen: &Weak<Mutex<Seen>>, change: impl FnOnce(&mut Seen)) {
 }
 
 /// Whether each view of a node shows the group as serving. Empty if the node is isolated or has
-/// just started. `troubled` is the last time that its status had a problem.
-fn views(socket: &Path, page: SocketAddr, troubled: &Cell<f64>) -> Vec<(&'static str, bool)> {
+/// just started. `problem_at` is the last time that its status had a problem.
+fn views(socket: &Path, page: SocketAddr, problem_at: &Cell<f64>) -> Vec<(&'static str, bool)> {
     let status = status(socket).unwrap_or_default();
-    let is_well = |status: &Value| status["problems"].as_array().is_some_and(Vec::is_empty);
-    if !is_well(&status) {
-        troubled.set(now());
+    let is_healthy = |status: &Value| status["problems"].as_array().is_some_and(Vec::is_empty);
+    if !is_healthy(&status) {
+        problem_at.set(now());
     }
     let state = status["groups"][0]["health"]["state"].as_str();
     let Some(state) = state.filter(|state| *state != "unknown") else { return Vec::new() };
     let mut said = vec![("status", state == "serving")];
     // `/health` also returns 503 for unrelated problems.
-    let stays_well = || self::status(socket).is_some_and(|status| is_well(&status));
-    let is_about_service = |ok: &bool| *ok || now() - troubled.get() > NOTICE && stays_well();
+    let stays_healthy = || self::status(socket).is_some_and(|status| is_healthy(&status));
+    let is_about_service = |ok: &bool| *ok || now() - problem_at.get() > NOTICE && stays_healthy();
     said.extend(
         get(page, "/health").map(|it| it.0).filter(is_about_service).map(|ok| ("/health", ok)),
     );

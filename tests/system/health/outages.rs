@@ -221,12 +221,13 @@ fn a_reload_continues_the_time_served_and_a_takeover_is_told_in_a_few_lines() {
     }
     scene.met();
     let lines = |words: &[&str]| scene.latido_ok("laptop", words).lines().count();
-    let (told, logged) = (lines(&["events"]), lines(&["events", "--all"]));
+    let (reported, logged) = (lines(&["events"]), lines(&["events", "--all"]));
     scene.cut_power("pi");
     let story = scene.wait("the takeover's line", || {
         Some(scene.latido_ok("laptop", &["events"])).filter(|it| it.contains("unavailable for"))
     });
     assert!(story.contains("laptop took over web from pi"), "{story}");
-    let (told, logged) = (story.lines().count() - told, lines(&["events", "--all"]) - logged);
-    assert!(told <= 3 && told < logged, "{told} of {logged} lines:\n{story}");
+    let (reported, logged) =
+        (story.lines().count() - reported, lines(&["events", "--all"]) - logged);
+    assert!(reported <= 3 && reported < logged, "{reported} of {logged} lines:\n{story}");
 }

@@ -30,7 +30,7 @@ fn until_booted(machine: Machine) -> Machine {
     machine
 }
 
-fn until_well(machine: &Machine) {
+fn until_healthy(machine: &Machine) {
     machine.until("well", || machine.run("latido status --check").code == Some(0));
 }
 
@@ -60,11 +60,11 @@ fn is_paired_upgraded_and_uninstalled(with_openrc: bool) {
     assert_eq!(pi.does("head -1 /etc/init.d/latido").contains("openrc-run"), with_openrc);
 
     let pi = until_booted(lan.start_booting(PI, lan.cut_power(PI, pi)));
-    until_well(&pi);
+    until_healthy(&pi);
     pi.until("moved", || pi.run("latido takeover").code == Some(0));
     pi.does("/etc/init.d/latido restart");
     assert!(laptop.does("journalctl -u latido").contains("node pi said goodbye"));
-    until_well(&pi);
+    until_healthy(&pi);
 
     // The script finds an engine whose main process is gone.
     let orphan = status(&pi)["pid"].clone();
@@ -72,7 +72,7 @@ fn is_paired_upgraded_and_uninstalled(with_openrc: bool) {
         "kill -9 $(cat /run/latido.pid); /etc/init.d/latido status && /etc/init.d/latido restart",
     );
     assert_ne!(status(&pi)["pid"], orphan);
-    until_well(&pi);
+    until_healthy(&pi);
 
     // Another build of this version is an upgrade too. The laptop's program belongs to its package.
     let engine = status(&pi)["pid"].clone();

@@ -100,15 +100,15 @@ fn the_advice_for_a_jittery_link_holds_in_a_replay_of_its_gaps() {
     let dead = advice["recommended"]["dead_us"].as_u64().expect("recommended");
     let alarms = |dead: u64| gaps.iter().filter(|gap| **gap >= Duration::from_micros(dead)).count();
     let span: Duration = gaps.iter().sum();
-    let told = advice["alarms_per_year"].as_f64().expect("told") / YEAR * span.as_secs_f64();
+    let reported = advice["alarms_per_year"].as_f64().expect("told") / YEAR * span.as_secs_f64();
     eprintln!(
-        "{} gaps, the longest {:?}; dead = {dead} µs, told {told} alarms",
+        "{} gaps, the longest {:?}; dead = {dead} µs, told {reported} alarms",
         gaps.len(),
         gaps.iter().max()
     );
     assert!(gaps.len() >= 1_500, "{} gaps", gaps.len());
-    assert!(alarms(dead) as f64 <= told.ceil(), "{} alarms, told {told}", alarms(dead));
-    assert!(told < 1.0, "{answer}");
+    assert!(alarms(dead) as f64 <= reported.ceil(), "{} alarms, told {reported}", alarms(dead));
+    assert!(reported < 1.0, "{answer}");
     // The advice is not overly cautious, and the measurements match what was on the wire.
     assert!(alarms(2_500 * INTERVAL_MS) > 10, "the network is not bad enough");
     let longest = answer["measured"]["peers"][0]["gaps"]["longest_us"].as_u64().expect("longest");

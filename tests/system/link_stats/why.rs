@@ -13,9 +13,9 @@ fn wait_diagnosis(scene: &Scene, from: usize, cause: &str, words: &[&str]) {
         let why = &pi["why"];
         let text = why["text"].as_str()?;
         let events = status["events"].as_array()?;
-        let told = events.iter().any(|event| event["cause"] == cause && event["text"] == text);
+        let reported = events.iter().any(|event| event["cause"] == cause && event["text"] == text);
         let words = words.iter().all(|word| text.contains(word));
-        (pi["state"] == "dead" && why["cause"] == cause && told && words).then_some(())
+        (pi["state"] == "dead" && why["cause"] == cause && reported && words).then_some(())
     });
     scene.logged("laptop", from, &["no valid heartbeat from node pi: "]);
     let (code, screen) = scene.latido("laptop", &["status"]);

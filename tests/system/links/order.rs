@@ -21,8 +21,8 @@ fn a_different_link_order_is_reported_with_a_fix() {
     bare.lab.cable(0).expect("the serial cable").set(CableEnd::Second, false);
     bare.wait("pi to tell that the order differs", || {
         let screen = unwrapped_status(&bare);
-        let told = screen.contains("a different order") && screen.contains("latido check");
-        told.then_some(())
+        let reported = screen.contains("a different order") && screen.contains("latido check");
+        reported.then_some(())
     });
     bare.settled(GROUP, "pi");
     let files = ["pi", "laptop"].map(|node| bare.path(node, "latido.toml"));

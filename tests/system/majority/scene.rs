@@ -173,16 +173,16 @@ impl Trio {
             self.clients.iter().all(by_owner)
         };
         self.wait("one owner, all voters and links in order, both clients answered", || {
-            let told: Option<Vec<&str>> = self
+            let reported: Option<Vec<&str>> = self
                 .lab
                 .nodes()
                 .iter()
                 .filter(|node| node.daemon().is_some())
                 .map(|node| healthy_owner(&self.status(node.name())))
                 .collect();
-            let told = told?;
-            let owner = told.first().copied()?;
-            (told.iter().all(|one| *one == owner) && answered(owner)).then_some(owner)
+            let reported = reported?;
+            let owner = reported.first().copied()?;
+            (reported.iter().all(|one| *one == owner) && answered(owner)).then_some(owner)
         })
     }
 
@@ -354,9 +354,9 @@ fn healthy_owner(status: &Value) -> Option<&'static str> {
     let nodes = status["nodes"].as_array()?.iter();
     let all: Vec<&Value> = nodes.chain(witnesses.into_iter().flatten()).collect();
     let group = group_of(status, GROUP)?;
-    let well = status["ready"] == true && all.len() == 3 && group["state"] == "running";
+    let healthy = status["ready"] == true && all.len() == 3 && group["state"] == "running";
     let owner = NODES.into_iter().find(|node| group["owner"] == **node)?;
-    (well && all.into_iter().all(fine)).then_some(owner)
+    (healthy && all.into_iter().all(fine)).then_some(owner)
 }
 
 /// The interfaces that heartbeats use. Not every machine has all of them.

@@ -32,11 +32,11 @@ struct Worker {
 impl Worker {
     fn start(work: impl FnOnce(&AtomicBool) + Send + 'static) -> Worker {
         let stop = Arc::new(AtomicBool::new(false));
-        let told = Arc::clone(&stop);
+        let reported = Arc::clone(&stop);
         let thread = std::thread::spawn(move || {
             // Without real-time priority the worker only samples less often.
             let _ = sched::realtime(PRIORITY);
-            work(&told);
+            work(&reported);
         });
         Worker { stop, thread: Some(thread) }
     }

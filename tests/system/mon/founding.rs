@@ -1,7 +1,7 @@
 //! The founding cluster: its unmodified `mon.cf` and `auth.cf`, a DNS, a web and an IMAP server on
 //! each node, and the status page in a browser.
-use super::desk::{self, add_user, curl};
 use super::scene::{ADDRESS, Site};
+use super::web::{self, add_user, curl};
 use crate::world::{NODES, fixture};
 use latido_lab::CLIENT;
 use std::path::Path;
@@ -133,9 +133,9 @@ fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
     install_servers(&site);
     site.start();
     let test = |name: &str| site.latido("laptop", &["monitor", "test", name]);
-    let well =
+    let healthy =
         |name: &str| site.wait(format!("{name} to be well"), || (test(name).0 == 0).then_some(()));
-    ["cluster", "nodo1", "nodo2", "workstations"].into_iter().for_each(well);
+    ["cluster", "nodo1", "nodo2", "workstations"].into_iter().for_each(healthy);
     let calm = seen(&site, "well.png");
     assert_eq!(
         (&calm["first"], &calm["coloured"]),
@@ -160,7 +160,7 @@ fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
             look_and_acknowledge(&site);
             server("imap start");
         }
-        well(&format!("cluster/{name}"));
+        healthy(&format!("cluster/{name}"));
     }
     assert_eq!(
         ["dns", "http", "imap", "ping"].map(mails),
@@ -181,7 +181,7 @@ fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
 /// down.
 fn look_and_acknowledge(site: &Site) {
     add_user(&site.scene, "ana", "correct horse");
-    let (jar, at) = (site.shared.0.join("cookies").display().to_string(), desk::ADDRESS);
+    let (jar, at) = (site.shared.0.join("cookies").display().to_string(), web::ADDRESS);
     let login =
         ["--cookie-jar", &jar, &format!("{at}/login"), "--data", "user=ana&password=correct+horse"];
     assert_eq!(curl(&site.scene, &login).status, 303);
@@ -274,10 +274,10 @@ fn the_built_in_monitors_check_real_servers() {
         site.node("pi").spawn(name, ["sh", "-ec", &line]).expect("it starts");
     }
     site.start();
-    for (number, (line, well)) in monitors.iter().enumerate() {
+    for (number, (line, healthy)) in monitors.iter().enumerate() {
         println!("{line}");
         site.until_service("pi", &format!("s{number}"), |it| {
-            it["state"] == if *well { "well" } else { "failing" }
+            it["state"] == if *healthy { "well" } else { "failing" }
         });
     }
     let says = |it: &serde_json::Value| {

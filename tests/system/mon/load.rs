@@ -152,9 +152,9 @@ fn a_thousand_services_are_checked_and_no_trap_is_lost_at_a_thousand_a_second() 
         "",
     );
     site.start();
-    let well = || site.list("laptop").to_string().matches("\"state\":\"well\"").count();
+    let healthy = || site.list("laptop").to_string().matches("\"state\":\"well\"").count();
     let all = || {
-        (well() == 1000 || {
+        (healthy() == 1000 || {
             std::thread::sleep(Duration::from_secs(1));
             false
         })

@@ -9,4 +9,4 @@ mod once;
 mod scene;
 mod verdicts;
 
-use crate::web::scene as desk;
+use crate::web::scene as web;

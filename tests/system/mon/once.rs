@@ -65,13 +65,14 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
     assert!(status.contains("watched services are failing: host/later, host/owed"), "{status}");
     let report = site.latido_ok("pi", &["report", "--json"]);
     let report: serde_json::Value = serde_json::from_str(&report).expect("JSON");
-    let told = report["services"]
+    let reported = report["services"]
         .as_array()
         .and_then(|all| all.iter().find(|it| it["service"] == "host/told"));
-    let told = told.expect("it was watched");
+    let reported = reported.expect("it was watched");
     assert!(
-        told["down_s"].as_f64() >= Some(3.0) && told["outages"].as_array().map(Vec::len) == Some(1),
-        "{told}"
+        reported["down_s"].as_f64() >= Some(3.0)
+            && reported["outages"].as_array().map(Vec::len) == Some(1),
+        "{reported}"
     );
     assert!(site.latido_ok("laptop", &["report"]).contains("host/later"));
 }
@@ -138,9 +139,9 @@ check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 
     site.until_service("pi", "printer", |it| {
         it["node"] == "laptop" && it["summary"] == "10.77.0.1"
     });
-    let told = |text: &str| web.got().iter().filter(|got| got.body.contains(text)).count();
+    let reported = |text: &str| web.got().iter().filter(|got| got.body.contains(text)).count();
     let fails = "service printer/printer is failing: 10.77.0.1: connection refused";
-    site.wait("a notification", || (told(fails) > 0).then_some(()));
+    site.wait("a notification", || (reported(fails) > 0).then_some(()));
 
     site.shared.write("full-pi", "");
     site.settled("web", "laptop");
@@ -149,8 +150,8 @@ check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 
     });
     site.wait_two_checks("pi", "printer");
     site.latido_ok("laptop", &["monitor", "disable", "10.77.0.1"]);
-    site.wait("its end", || (told("printer/printer has recovered") > 0).then_some(()));
-    assert_eq!(told(fails), 1);
+    site.wait("its end", || (reported("printer/printer has recovered") > 0).then_some(()));
+    assert_eq!(reported(fails), 1);
 }
 
 #[test]

@@ -31,15 +31,15 @@ fn a_takeover_is_notified_once_despite_delivery_errors_and_a_companion_crash() {
     };
     wait::until(SOON, "a first try", || tried(1)).expect("it comes");
     let laptop = scene.node("laptop");
-    let is_desk = |one: &latido_lab::process::NodeProcess| {
+    let is_web = |one: &latido_lab::process::NodeProcess| {
         one.state != 'Z' && one.command.get(1).is_some_and(|word| word == "desk")
     };
-    let desk = laptop.processes().into_iter().find(is_desk).expect("a desk runs");
-    laptop.signal(desk.pid, Signal::KILL).expect("it lives");
+    let companion = laptop.processes().into_iter().find(is_web).expect("a desk runs");
+    laptop.signal(companion.pid, Signal::KILL).expect("it lives");
 
-    let told = || Some(titles(&web, "/a")).filter(|titles| !titles.is_empty());
-    let told = wait::until(SOON * 2, "a message", told).expect("it is told");
-    assert_eq!(told, ["web runs on laptop now: pi is dead"]);
+    let notified = || Some(titles(&web, "/a")).filter(|titles| !titles.is_empty());
+    let notified = wait::until(SOON * 2, "a message", notified).expect("it is told");
+    assert_eq!(notified, ["web runs on laptop now: pi is dead"]);
     let got: Vec<u16> = web.got().iter().map(|one: &Request| one.status).collect();
     assert_eq!(got, [0, 0, 500, 200]);
     let text = &web.got()[3].body;
@@ -50,8 +50,8 @@ fn a_takeover_is_notified_once_despite_delivery_errors_and_a_companion_crash() {
     scene.boot("pi");
     scene.met();
     let over = || (titles(&web, "/a").len() > 1).then(|| titles(&web, "/a"));
-    let told = wait::until(SOON, "the end of it", over).expect("it is told");
-    assert_eq!(told[1..], ["pi is back"]);
+    let notified = wait::until(SOON, "the end of it", over).expect("it is told");
+    assert_eq!(notified[1..], ["pi is back"]);
     let again = || (titles(&web, "/a").len() > 2).then(|| titles(&web, "/a"));
     wait::never(LATER, "it is told again", again).expect("once");
 }
@@ -63,9 +63,9 @@ fn the_peer_does_not_repeat_what_a_node_sent_before_it_died() {
     let web = Web::start(&scene, 8000, respond_ok);
     start(&scene);
     scene.latido_ok("pi", &["standby", "--group", "web"]);
-    let told = || Some(titles(&web, "/moved")).filter(|titles| !titles.is_empty());
-    let told = wait::until(SOON, "the switchover", told).expect("it is told");
-    assert_eq!(told, ["web runs on laptop now"]);
+    let notified = || Some(titles(&web, "/moved")).filter(|titles| !titles.is_empty());
+    let notified = wait::until(SOON, "the switchover", notified).expect("it is told");
+    assert_eq!(notified, ["web runs on laptop now"]);
     // The node that sent the notification dies a moment later.
     std::thread::sleep(Duration::from_millis(500));
     let message: Value = serde_json::from_str(&web.got()[0].body).expect("JSON");
@@ -87,8 +87,9 @@ fn the_peer_delivers_a_notification_if_the_sender_cannot() {
     let route = |what: &str| scene.ip("laptop", &format!("route {what} prohibit {RECEIVER}"));
     route("add");
     scene.latido_ok("pi", &["standby", "--group", "web"]);
-    let told = wait::until(SOON, "a message", || web.got().into_iter().next()).expect("it comes");
-    assert!(told.body.contains("\"node\":\"pi\""), "{}", told.body);
+    let notified =
+        wait::until(SOON, "a message", || web.got().into_iter().next()).expect("it comes");
+    assert!(notified.body.contains("\"node\":\"pi\""), "{}", notified.body);
     route("del");
     let again = || (web.got().len() > 1).then(|| web.got());
     wait::never(LATER, "it is told again", again).expect("once");
@@ -105,15 +106,15 @@ fn a_full_state_directory_is_notified_and_so_is_its_end() {
     };
     shell("mkdir -p $0; mount -t tmpfs -o size=1m none $0; head -c 1M /dev/zero >$0/filler");
     start(&scene);
-    let told = |count: usize| {
+    let notified = |count: usize| {
         let enough = || Some(titles(&web, "/a")).filter(|titles| titles.len() >= count);
         wait::until(Duration::from_secs(120), "a message", enough).expect("it is told")
     };
-    assert_eq!(told(1), ["state-dir is bad on laptop"]);
+    assert_eq!(notified(1), ["state-dir is bad on laptop"]);
     let text = &web.got()[0].body;
     assert!(text.contains("No space left on device") && text.contains("free space"), "{text}");
     let (_, list) = scene.latido("laptop", &["notify", "list"]);
     assert!(list.contains("may be out of date"), "{list}");
     shell("rm $0/filler");
-    assert_eq!(told(2)[1..], ["state-dir is good again on laptop"]);
+    assert_eq!(notified(2)[1..], ["state-dir is good again on laptop"]);
 }

@@ -30,9 +30,9 @@ fn one_alarm_and_one_all_clear(old_node: &str) {
     scene.settled(GROUP, "pi");
     until_companions_meet(&scene);
     let only = |count: usize| {
-        let told = |least| Some(titles(&web, "/a")).filter(|titles| titles.len() >= least);
-        let all = wait::until(SOON, "a notification", || told(count)).expect("it comes");
-        wait::never(LATER, "another notification", || told(count + 1)).expect("it comes once");
+        let notified = |least| Some(titles(&web, "/a")).filter(|titles| titles.len() >= least);
+        let all = wait::until(SOON, "a notification", || notified(count)).expect("it comes");
+        wait::never(LATER, "another notification", || notified(count + 1)).expect("it comes once");
         all[count - 1].clone()
     };
     // The old release takes closer outages for one.

@@ -56,9 +56,9 @@ fn ways(text: &str, scene: &Scene) -> String {
 fn mail_mqtt_a_program_and_home_assistant_receive_a_notification() {
     let scene = pair("");
     create_certificates(&scene);
-    let told = scene.lab.dir().join("told");
-    fs::create_dir(&told).expect("a directory");
-    fs::set_permissions(&told, fs::Permissions::from_mode(0o777)).expect("for everybody");
+    let notified = scene.lab.dir().join("told");
+    fs::create_dir(&notified).expect("a directory");
+    fs::set_permissions(&notified, fs::Permissions::from_mode(0o777)).expect("for everybody");
     let text = ways(&format!("{}{CHANNELS}", super::PAIR), &scene);
     scene.toml(&text);
     for node in ["pi", "laptop"] {
@@ -109,7 +109,8 @@ fn mail_mqtt_a_program_and_home_assistant_receive_a_notification() {
     });
     let message: Value = serde_json::from_str(&message).expect("JSON");
     assert_eq!((&message["level"], &message["node"]), (&"trouble".into(), &"laptop".into()));
-    let text = scene.wait("the program's file", || fs::read_to_string(told.join("trouble")).ok());
+    let text =
+        scene.wait("the program's file", || fs::read_to_string(notified.join("trouble")).ok());
     assert!(text.starts_with("web funciona ahora en laptop: pi ha caído\n\n"), "{text}");
     let user = text.lines().last().expect("a line");
     assert!(["nobody", "latido"].contains(&user), "it has no rights: {user}");

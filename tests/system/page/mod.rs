@@ -176,7 +176,7 @@ fn nodes_whose_heartbeats_alone_are_blocked_are_not_called_dead() {
     assert!(shows_group(&line, "web on pi"), "{line}");
 }
 
-fn told(output: &Output) -> String {
+fn reported(output: &Output) -> String {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     text(&output.stdout) + &text(&output.stderr)
 }
@@ -191,7 +191,7 @@ fn the_keyboard_alone_logs_in_moves_a_group_and_logs_out() {
     let words = [NODES[0], "ana", "correct horse", "web", "laptop"];
     let mut command = script("keyboard.mjs", &words);
     let output = scene.lab.client(CLIENT).run(move || command.output().expect("node starts"));
-    assert!(output.status.success(), "{}", told(&output));
+    assert!(output.status.success(), "{}", reported(&output));
     scene.settled("web", "laptop");
     let (_, events) = scene.latido("pi", &["events", "--all"]);
     assert!(events.contains("ana"), "it is known who did it: {events}");
@@ -211,7 +211,7 @@ fn samples() -> PathBuf {
 fn every_page_is_accessible() {
     let pages = samples().display().to_string();
     let output = script("samples.mjs", &[&pages]).output().expect("node starts");
-    let text = told(&output);
+    let text = reported(&output);
     assert!(output.status.success(), "{text}");
     let looked = text.trim().strip_prefix("looked at ").and_then(|count| count.parse::<u32>().ok());
     assert!(looked.is_some_and(|count| count > 40), "{text}");
@@ -225,7 +225,7 @@ fn pictures() {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/pictures");
     let output = script("samples.mjs", &[&pages, &place.display().to_string()]).output();
     let output = output.expect("node starts");
-    println!("{}", told(&output));
+    println!("{}", reported(&output));
     assert!(output.status.success());
     let entries = std::fs::read_dir(place).expect("a directory").flatten();
     for picture in entries {

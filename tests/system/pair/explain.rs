@@ -26,11 +26,11 @@ fn state(scene: &Scene, node: &str) -> PathBuf {
 fn wait_explanation(scene: &Scene, node: &str, words: &str) -> Value {
     scene.wait(format!("a record of {node} with: {words}"), || {
         let (_, text, _) = explain(scene, node, &["--json"]);
-        let told: Value = serde_json::from_str(&text).ok()?;
-        let mut events = told["events"].as_array()?.iter();
+        let reported: Value = serde_json::from_str(&text).ok()?;
+        let mut events = reported["events"].as_array()?.iter();
         let found = events.any(|event| event["text"].as_str().is_some_and(|it| it.contains(words)));
         std::thread::sleep(std::time::Duration::from_millis(50));
-        found.then_some(told)
+        found.then_some(reported)
     })
 }
 
@@ -47,12 +47,12 @@ fn a_takeover_is_explained_and_replayed_to_the_same_decisions() {
     scene.cut_power("pi");
     scene.settled("web", "laptop");
 
-    let told = wait_explanation(&scene, "laptop", "group web: running here");
-    assert_eq!(told["replay"]["same"], true, "{told:#}");
-    assert!(told["replay"]["inputs"].as_u64() > Some(20), "{told:#}");
-    let why = told["reasons"][0]["text"].as_str().expect("a reason");
+    let reported = wait_explanation(&scene, "laptop", "group web: running here");
+    assert_eq!(reported["replay"]["same"], true, "{reported:#}");
+    assert!(reported["replay"]["inputs"].as_u64() > Some(20), "{reported:#}");
+    let why = reported["reasons"][0]["text"].as_str().expect("a reason");
     assert!(why.contains("group web: claimed") && why.contains("pi is dead"), "{why}");
-    let heard = told["heard"].as_array().expect("who was heard");
+    let heard = reported["heard"].as_array().expect("who was heard");
     let links: Vec<&str> = heard.iter().filter_map(|path| path["link"].as_str()).collect();
     assert_eq!(links.len(), 3, "{heard:?}");
     assert!(heard.iter().all(|path| path["node"] == "pi" && path["frames"].as_u64() > Some(3)));
@@ -132,8 +132,8 @@ fn a_lease_that_ended_is_explained() {
     for node in ["laptop", "tower"] {
         scene.cut_power(node);
     }
-    let told = wait_explanation(&scene, "pi", "group web: stopped here and released");
-    let why = told["reasons"][0]["text"].as_str().expect("a reason");
+    let reported = wait_explanation(&scene, "pi", "group web: stopped here and released");
+    let why = reported["reasons"][0]["text"].as_str().expect("a reason");
     assert!(why.contains("the lease expired"), "{why}");
     let (code, text, errors) = explain(&scene, "pi", &[]);
     assert_eq!(code, 0, "{text}{errors}");
@@ -157,8 +157,8 @@ fn a_takeover_that_was_held_back_is_explained() {
     scene.settled("mail", "laptop");
     scene.lab.split(CROSSOVER, true).expect("there is one");
 
-    let told = wait_explanation(&scene, "laptop", "still answers for its addresses");
-    assert_eq!(told["replay"]["same"], true, "{told:#}");
+    let reported = wait_explanation(&scene, "laptop", "still answers for its addresses");
+    assert_eq!(reported["replay"]["same"], true, "{reported:#}");
     let (code, text, errors) = explain(&scene, "laptop", &[]);
     assert_eq!(code, 0, "{text}{errors}");
     println!("{text}");

@@ -279,8 +279,8 @@ fn a_differing_setting_is_reported_with_both_values() {
     for node in ["pi", "laptop"] {
         let peer = if node == "pi" { "laptop" } else { "pi" };
         let all = scene.wait_status(node, "what differs", |status| {
-            let told = node_of(status, peer)?["differences"].as_array()?.len();
-            (told > 0).then(|| status["problems"].to_string())
+            let reported = node_of(status, peer)?["differences"].as_array()?.len();
+            (reported > 0).then(|| status["problems"].to_string())
         });
         for words in
             ["`1.5s`", "`2s`", "prefer of group mail", "`laptop, then pi`", "latido reload"]

@@ -73,15 +73,19 @@ fn heartbeat_programs_commands_and_log_lines_work() {
     scene.met();
 
     // Heartbeat's commands.
-    let told = |node, words: &[&str]| run_as(&scene, node, "cl_status", words);
-    assert_eq!(told("pi", &["hbstatus"]), (0, "Heartbeat is running on this machine.\n".into()));
-    assert_eq!(told("pi", &["nodestatus", "laptop"]), (0, "active\n".into()));
-    scene.wait("pi holds its own", || (told("pi", &["rscstatus"]).1 == "local\n").then_some(()));
+    let reported = |node, words: &[&str]| run_as(&scene, node, "cl_status", words);
+    assert_eq!(
+        reported("pi", &["hbstatus"]),
+        (0, "Heartbeat is running on this machine.\n".into())
+    );
+    assert_eq!(reported("pi", &["nodestatus", "laptop"]), (0, "active\n".into()));
+    scene
+        .wait("pi holds its own", || (reported("pi", &["rscstatus"]).1 == "local\n").then_some(()));
     let (code, text) = run_as(&scene, "pi", "hb_standby", &[]);
     assert!(code == 0 && text.contains("Going standby [all]."), "{code}: {text}");
     scene.settled("web", "laptop");
-    scene.wait("pi holds nothing", || (told("pi", &["rscstatus"]).1 == "none\n").then_some(()));
-    assert_eq!(told("laptop", &["rscstatus"]), (0, "all\n".into()));
+    scene.wait("pi holds nothing", || (reported("pi", &["rscstatus"]).1 == "none\n").then_some(()));
+    assert_eq!(reported("laptop", &["rscstatus"]), (0, "all\n".into()));
 
     // Each node calls its hook for the events that it observes, in order.
     let events = |node: &str| -> Vec<(String, String)> {

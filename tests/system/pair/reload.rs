@@ -125,14 +125,14 @@ fn a_reload_that_would_partition_the_nodes_is_refused_with_a_fix() {
     let (since, calls) = (Instant::now(), scene.calls().len());
     let now = config("10s");
     let elsewhere = now.replace("\ninterface", "\nport = 7777\ninterface");
-    for (changed, cure) in [
+    for (changed, fix) in [
         (now.replace("name = \"test\"", "name = \"other\""), "change the name everywhere"),
         (elsewhere.replace("115200", "57600"), "alongside an old one"),
     ] {
         scene.write("pi", "latido.toml", &changed);
         let (code, text) = scene.latido("pi", &["reload"]);
         assert_eq!(code, 1, "{text}");
-        assert!(text.contains(cure), "{text}");
+        assert!(text.contains(fix), "{text}");
     }
     undisturbed(&scene, since, calls);
 }

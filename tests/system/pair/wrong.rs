@@ -28,13 +28,13 @@ fn diagnostics(text: &str) -> Vec<&str> {
 }
 
 fn assert_diagnostics(complaints: &[ExpectedDiagnostic], text: &str) {
-    for (severity, place, what, cure) in complaints {
+    for (severity, place, what, fix) in complaints {
         let fits = |one: &&str| {
             one.starts_with(severity)
-                && [place, what, cure].iter().all(|words| one.contains(**words))
+                && [place, what, fix].iter().all(|words| one.contains(**words))
         };
         let count = diagnostics(text).into_iter().filter(fits).count();
-        assert_eq!(count, 1, "{severity} at {place}: {what}, {cure}: said {count} times in {text}");
+        assert_eq!(count, 1, "{severity} at {place}: {what}, {fix}: said {count} times in {text}");
     }
     let errors = diagnostics(text).iter().filter(|one| one.starts_with("error")).count();
     let expected = complaints.iter().filter(|(severity, ..)| *severity == "error").count();

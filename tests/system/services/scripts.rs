@@ -57,10 +57,11 @@ fn each_script_error_is_logged_in_one_line() {
     let log = scene.log("pi");
     for (name, _, words) in &SCRIPTS[..5] {
         assert!(!runs(name), "{name}");
-        let told = |line: &&str| line.contains(&format!("{name}/")) && line.contains(words[0]);
+        let reported = |line: &&str| line.contains(&format!("{name}/")) && line.contains(words[0]);
         // The only node retries after a while, which is logged again.
         let first: String = log.split(&format!("group {name}: starting here")).take(2).collect();
-        let failed = first.lines().filter(told).filter(|it| it.contains("start failed")).count();
+        let failed =
+            first.lines().filter(reported).filter(|it| it.contains("start failed")).count();
         assert_eq!(failed, 1, "{name}: {log}");
     }
     assert!(log.len() < 1 << 20, "what a script prints does not fill the disk: {}", log.len());

@@ -24,9 +24,9 @@ fn a_script_that_vanishes_from_the_standby_is_reported_until_it_is_back() {
     let web = Web::start(&scene, 8000, respond_ok);
     scene.recorder("resource.d", "site");
     scene.start_and_settle();
-    let is_well =
+    let is_healthy =
         |status: &serde_json::Value| status["problems"].as_array()?.is_empty().then_some(());
-    scene.wait_status("laptop", "all is well", is_well);
+    scene.wait_status("laptop", "all is well", is_healthy);
 
     let script = scene.node("laptop").dir().join("resource.d/site");
     std::fs::remove_file(script).expect("removed");
@@ -41,7 +41,7 @@ fn a_script_that_vanishes_from_the_standby_is_reported_until_it_is_back() {
     assert_eq!(first, ["laptop cannot take over web"]);
 
     scene.recorder("resource.d", "site");
-    scene.wait_status("laptop", "all is well", is_well);
+    scene.wait_status("laptop", "all is well", is_healthy);
     assert_eq!(scene.wait("the all-clear", || sent(2))[1], "laptop can take over web again");
     scene.settled("web", "pi");
 }

@@ -66,12 +66,12 @@ fn misses_nothing(files: &Files, away: impl Fn(bool), span: Duration) {
     away(true);
     let begin = Instant::now();
     write(&files.disk("pi", "incoming"), span);
-    let told = files.scene.wait_status("pi", "how old the other node's files are", |status| {
+    let reported = files.scene.wait_status("pi", "how old the other node's files are", |status| {
         let peer = &sync_of(status)?["peers"][0];
         let lag = peer["lag_s"].as_u64().filter(|_| peer["connected"] == false)?;
         (lag + 10 >= span.as_secs()).then_some(lag)
     });
-    assert!(told <= begin.elapsed().as_secs() + 1, "{told} s");
+    assert!(reported <= begin.elapsed().as_secs() + 1, "{reported} s");
     let written = all(&files.disk("pi", "incoming")).len() as u64;
     files.scene.wait_status("pi", format!("{written} files are missing there"), |status| {
         sync_of(status)?["peers"][0]["files"].as_u64().filter(|missing| *missing >= written)
@@ -80,12 +80,12 @@ fn misses_nothing(files: &Files, away: impl Fn(bool), span: Duration) {
     files.scene.wait("the same of Prometheus' figures", || {
         let figures = files.run("pi", &["curl", "-s", "http://127.0.0.1:7694/metrics"]);
         let lag = figures.lines().find_map(|line| line.strip_prefix(series));
-        lag.and_then(|lag| lag.parse::<u64>().ok()).filter(|lag| *lag >= told)
+        lag.and_then(|lag| lag.parse::<u64>().ok()).filter(|lag| *lag >= reported)
     });
     away(false);
     let back = Instant::now();
     catches_up(files);
-    println!("all there {:?} after its return; its files were {told} s old", back.elapsed());
+    println!("all there {:?} after its return; its files were {reported} s old", back.elapsed());
     let [ours, theirs] = ["pi", "laptop"].map(|node| all(&files.disk(node, "incoming")));
     assert!(!ours.is_empty() && ours == theirs, "{} and {} files", ours.len(), theirs.len());
     assert!(files.kept("laptop").is_empty(), "it has nothing that pi never had");
@@ -108,9 +108,9 @@ fn behind_a_firewall(span: Duration) {
     let firewall = |on: bool| {
         if !on {
             files.scene.wait_status("laptop", "one sentence says what to do", |status| {
-                let troubles = sync_of(status)?["troubles"].as_array()?;
-                let cure = troubles.first()?.as_str()?.contains("`ufw allow 7695/tcp`");
-                (cure && troubles.len() == 1).then_some(())
+                let problems = sync_of(status)?["troubles"].as_array()?;
+                let fix = problems.first()?.as_str()?.contains("`ufw allow 7695/tcp`");
+                (fix && problems.len() == 1).then_some(())
             });
         }
         let rules = if on { rules } else { "delete table inet fw" };

@@ -42,14 +42,14 @@ fn diverged(files: &Files) -> &'static str {
 
 #[test]
 fn conflict_copies_are_a_problem_and_a_notification_until_they_are_acknowledged() {
-    let tell = "[[notify]]\nexec = [\"/bin/sh\", \"-c\", \"cat >>/srv/mail/box\"]\n";
-    let files = Files::strangers_with("manual", tell);
+    let notify = "[[notify]]\nexec = [\"/bin/sh\", \"-c\", \"cat >>/srv/mail/box\"]\n";
+    let files = Files::strangers_with("manual", notify);
     NODES.iter().for_each(|node| _ = files.run(node, &["mkdir", "-m", "777", "/srv/mail"]));
     files.set_up();
     let winner = diverged(&files);
     let mail = |node| fs::read_to_string(files.disk(node, "../mail/box")).unwrap_or_default();
-    let told = || NODES.map(mail).concat().contains("conflict copies").then_some(());
-    latido_lab::wait::until(4 * crate::world::SOON, "a notification", told).expect("it comes");
+    let notified = || NODES.map(mail).concat().contains("conflict copies").then_some(());
+    latido_lab::wait::until(4 * crate::world::SOON, "a notification", notified).expect("it comes");
     let (_, list) = files.kept_command(winner, &["--all-nodes"]);
     assert!(
         list.contains(&format!("on {}", other(winner))) && list.contains("/srv/ftp/both"),

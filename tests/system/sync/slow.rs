@@ -18,8 +18,8 @@ fn a_file_may_take_long_on_a_slow_line() {
         std::thread::sleep(Duration::from_millis(200));
         let status = files.scene.status("laptop");
         // The field is omitted if there are no problems.
-        let troubles = &sync_of(&status)?["troubles"];
-        assert!(troubles.is_null(), "after {:?}: {troubles}", begin.elapsed());
+        let problems = &sync_of(&status)?["troubles"];
+        assert!(problems.is_null(), "after {:?}: {problems}", begin.elapsed());
         fs::metadata(files.disk("laptop", "film")).ok()
     });
     let arrived = arrived.unwrap_or_else(|why| panic!("{why}"));

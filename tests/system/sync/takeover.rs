@@ -252,15 +252,15 @@ fn a_full_disk_is_named_and_ends_with_the_room() {
     files.settled("pi");
     fs::write(files.disk("pi", "big"), vec![7; 3 << 20]).expect("a file");
     fs::write(files.disk("pi", "small"), "after it\n").expect("a file");
-    let trouble = files.scene.wait_status("laptop", "its disk is full", |status| {
-        let troubles = sync_of(status)?["troubles"].as_array()?;
-        troubles
+    let problem = files.scene.wait_status("laptop", "its disk is full", |status| {
+        let problems = sync_of(status)?["troubles"].as_array()?;
+        problems
             .iter()
             .filter_map(|one| one.as_str())
             .find(|it| it.contains("full"))
             .map(String::from)
     });
-    assert!(trouble.contains("/srv/ftp"), "{trouble}");
+    assert!(problem.contains("/srv/ftp"), "{problem}");
     files.scene.wait_status("pi", "the lag is told", |status| {
         (sync_of(status)?["peers"][0]["files"].as_u64()? > 0).then_some(())
     });

@@ -54,12 +54,12 @@ fn traffic_moves_to_the_other_uplink_when_one_fails() {
     office.signal("pi", Signal::TERM);
     office.wait_for_end("pi");
     assert_eq!(office.routing("pi"), before, "everything is as it was");
-    let told = office.history("pi");
+    let reported = office.history("pi");
     let changes = [
         "switched to uplink lte: fibre: its router responds, but no host beyond it does",
         "back to fibre",
     ];
-    assert!(told.len() == 3 && told[..2] == changes, "{told:?}");
+    assert!(reported.len() == 3 && reported[..2] == changes, "{reported:?}");
 }
 
 #[test]
@@ -164,8 +164,11 @@ fn a_manual_choice_survives_a_reboot_and_a_crash() {
     let (code, text) = latido(&["reload"]);
     assert_eq!(code, 0, "{text}");
     office.wait("no rules", || (!office.routing("pi").contains("proto 76")).then_some(()));
-    let told = office.history("pi");
-    assert!(told.ends_with(&["back to fibre".to_owned()]), "a reload loses no event: {told:?}");
+    let reported = office.history("pi");
+    assert!(
+        reported.ends_with(&["back to fibre".to_owned()]),
+        "a reload loses no event: {reported:?}"
+    );
 }
 
 #[test]

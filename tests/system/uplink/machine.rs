@@ -82,8 +82,8 @@ fn external_route_changes_are_tolerated_and_a_vpn_takes_precedence() {
     office.sh("pi", tunnel);
     office.start("pi");
     // The kernel would drop the replies.
-    let cure = "`sysctl -w net/ipv4/conf/eth0/rp_filter=2`";
-    office.wait_uplinks("pi", cure, |it| it["troubles"][0].as_str()?.contains(cure).then_some(()));
+    let fix = "`sysctl -w net/ipv4/conf/eth0/rp_filter=2`";
+    office.wait_uplinks("pi", fix, |it| it["troubles"][0].as_str()?.contains(fix).then_some(()));
     office.sh("pi", "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 2 > $it; done");
     office.both_work("pi");
     assert!(leads("192.0.2.1").contains("dev eth2"), "a tunnel that was there comes first");

@@ -74,8 +74,8 @@ fn an_expired_certificate_is_a_problem_and_is_notified_once() {
     scene.start_and_settle();
     wait_for_problem(&scene, "page.pem expired on", true);
     let pi = scene.node("pi");
-    let desk = pi.processes().into_iter().find(|one| one.command.iter().any(|it| it == "desk"));
-    pi.signal(desk.expect("it runs").pid, rustix::process::Signal::KILL).expect("sent");
+    let web = pi.processes().into_iter().find(|one| one.command.iter().any(|it| it == "desk"));
+    pi.signal(web.expect("it runs").pid, rustix::process::Signal::KILL).expect("sent");
     let events = scene.wait("the next companion's note", || {
         Some(scene.latido("pi", &["events", "--json"]).1)
             .filter(|events| events.contains("\"cause\":\"certificate-still\""))

@@ -15,7 +15,7 @@ const HERE: ([u8; 4], u16) = ([10, 77, 0, 100], 7694);
 const MEMORY_MAX: u64 = 96 << 20;
 
 /// The PID of a node's web companion.
-fn desk(scene: &Scene, node: &str) -> Option<i32> {
+fn web(scene: &Scene, node: &str) -> Option<i32> {
     let all = scene.node(node).processes();
     let ours = |word: &String| word == "desk";
     all.into_iter().find(|one| one.state != 'Z' && one.command.iter().any(ours)).map(|one| one.pid)
@@ -60,7 +60,7 @@ fn many_untrusted_clients_cost_no_heartbeat_and_little_memory() {
         open.truncate(10_000);
     }
     assert!(open.len() >= 10_000, "{} connections", open.len());
-    let pid = desk(&scene, "pi").expect("it lives");
+    let pid = web(&scene, "pi").expect("it lives");
     assert!(memory(pid) < MEMORY_MAX, "{} bytes", memory(pid));
     quiet(&scene);
     drop(open);
@@ -84,7 +84,7 @@ fn many_untrusted_clients_cost_no_heartbeat_and_little_memory() {
     let wrong = ["--data", "user=ana", "--data", "password=guessed", login.as_str()];
     let replies: Vec<u16> = (0..30).map(|_| curl(&scene, &wrong).status).collect();
     assert!(replies.contains(&429) && !replies.contains(&303), "{replies:?}");
-    assert!(memory(desk(&scene, "pi").expect("it lives")) < MEMORY_MAX);
+    assert!(memory(web(&scene, "pi").expect("it lives")) < MEMORY_MAX);
     quiet(&scene);
 }
 
@@ -94,16 +94,16 @@ fn a_failed_web_companion_affects_only_the_page() {
     let scene = pair(PAGE);
     until(&scene, &[ADDRESS], "a page", |reply| reply.status == 200);
     for signal in [Signal::KILL, Signal::STOP] {
-        let pid = desk(&scene, "pi").expect("it lives");
+        let pid = web(&scene, "pi").expect("it lives");
         scene.node("pi").signal(pid, signal).expect("sent");
         scene.wait_status("pi", "the page is missing", |status| {
             let problems = status["problems"].as_array()?;
-            let told = |problem: &serde_json::Value| {
+            let reported = |problem: &serde_json::Value| {
                 problem.as_str().is_some_and(|text| text.contains("`latido desk`"))
             };
-            problems.iter().any(told).then_some(())
+            problems.iter().any(reported).then_some(())
         });
-        scene.wait("another desk", || desk(&scene, "pi").filter(|new| *new != pid));
+        scene.wait("another desk", || web(&scene, "pi").filter(|new| *new != pid));
         until(&scene, &[ADDRESS], "the page again", |reply| reply.status == 200);
     }
     scene.settled("web", "pi");
@@ -114,7 +114,7 @@ fn a_failed_web_companion_affects_only_the_page() {
 fn a_request_with_a_retired_key_is_rejected() {
     let scene = pair(PAGE);
     let engine = Client::connect(&scene.node("pi").runtime_dir());
-    let (number, key) = engine.and_then(|mut it| it.desk()).expect("root may ask").keys[0];
+    let (number, key) = engine.and_then(|mut it| it.web()).expect("root may ask").keys[0];
     // The companions' message format: key number, nonce, tag and request.
     let (nonce, mut question) = ([0; 24], *b"{}");
     let tag = XChaCha20Poly1305::new(&key.into())

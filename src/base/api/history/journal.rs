@@ -68,7 +68,7 @@ impl Journal {
         node: &str,
         on_error: impl Fn(Option<&str>) + Send + 'static,
     ) -> io::Result<Journal> {
-        Journal::open(place, node, move |trouble| on_error(trouble.map(Message::as_str)))
+        Journal::open(place, node, move |problem| on_error(problem.map(Message::as_str)))
     }
 
     /// Like [`Self::start`], with the reason as a translatable message.
@@ -274,20 +274,20 @@ impl JournalWriter {
             }
             Ok(())
         });
-        let trouble = written.err().map(|error| {
+        let problem = written.err().map(|error| {
             let place = self.journal.place().display();
             msg!(history_unwritable, place, error)
         });
         let mut table = self.journal.0.lock();
-        if trouble.is_none() || waiting.len() == WAITING_MAX || table.ending {
+        if problem.is_none() || waiting.len() == WAITING_MAX || table.ending {
             table.waiting.drain(..waiting.len());
         }
-        let changed = self.retry_at.is_some() != trouble.is_some();
-        self.retry_at = trouble.is_some().then(|| Instant::now() + RETRY);
+        let changed = self.retry_at.is_some() != problem.is_some();
+        self.retry_at = problem.is_some().then(|| Instant::now() + RETRY);
         drop(table);
         self.journal.0.written.notify_all();
         if changed {
-            (self.on_error)(trouble.as_ref());
+            (self.on_error)(problem.as_ref());
         }
     }
 }

@@ -24,7 +24,7 @@ pub fn story(records: &[Record]) -> impl DoubleEndedIterator<Item = StoryLine<'_
         let around = &records[at.saturating_sub(NEIGHBOURS)..records.len().min(at + NEIGHBOURS)];
         StoryLine { record, around }
     });
-    lines.filter(|line| line.is_told())
+    lines.filter(|line| line.is_reported())
 }
 
 /// Whether a record has this message, after its label.
@@ -70,7 +70,7 @@ impl<'a> StoryLine<'a> {
         results.find(|it| ["group-running", "group-failed"].contains(it)) == Some("group-failed")
     }
 
-    fn is_told(self) -> bool {
+    fn is_reported(self) -> bool {
         let event = self.record;
         let is_claim = |it: &&Record| ["takeover", "switchover"].contains(&it.event.as_str());
         let is_of_peer = |it: &Record| it.node == event.node && it.peer == event.peer;
@@ -85,7 +85,7 @@ impl<'a> StoryLine<'a> {
             ("group-running", _) => !self.around.iter().filter(is_claim).any(|claim| {
                 claim.node == event.node && claim.group == event.group && claim.term == event.term
             }),
-            (HEALTH_EVENT, _) => self.is_health_told(),
+            (HEALTH_EVENT, _) => self.is_health_reported(),
             ("node-alive" | "link-up", _) if self.is_of_start() => false,
             // A node that has just started is not ready at once, and nobody can act on that.
             ("resource", _) if self.is_of_start() && self.is_soon_ready() => false,
@@ -104,7 +104,7 @@ impl<'a> StoryLine<'a> {
 
     /// Tells a change of health once, and only if no other event covers it. The owner's record is
     /// preferred, because it has the names of the resources.
-    fn is_health_told(self) -> bool {
+    fn is_health_reported(self) -> bool {
         let event = self.record;
         let of_group = |kind| self.near(kind).filter(|it| it.group == event.group);
         let rank = |it: &'a Record| (it.peer.as_ref() != Some(&it.node), &it.node);
@@ -216,7 +216,7 @@ mod tests {
         (1..).zip(lines).map(record).collect()
     }
 
-    fn told(lines: &[&str]) -> Vec<u64> {
+    fn reported(lines: &[&str]) -> Vec<u64> {
         story(&records(lines)).map(|line| line.record.number).collect()
     }
 
@@ -230,14 +230,14 @@ mod tests {
             "15 pi takeover - -",
             "16 pi group-running - -",
         ];
-        assert_eq!(told(&retries), [1, 2, 4, 5]);
+        assert_eq!(reported(&retries), [1, 2, 4, 5]);
     }
 
     #[test]
     fn a_thawed_owner_adds_no_outage_to_its_peers_takeover() {
         let thawed = ["18 laptop stalled - -", "18 laptop health lease-over laptop"];
-        assert_eq!(told(&thawed), [1, 2]);
-        assert_eq!(told(&["1 pi takeover node-dead laptop", thawed[0], thawed[1]]), [1, 2]);
+        assert_eq!(reported(&thawed), [1, 2]);
+        assert_eq!(reported(&["1 pi takeover node-dead laptop", thawed[0], thawed[1]]), [1, 2]);
     }
 
     #[test]

@@ -21,7 +21,7 @@ pub(super) fn problems(report: &Report) -> Vec<NodeProblem> {
     all.extend(Kind::Namesake.each("", namesake.map(|time| msg!(problem_namesake, node, time))));
     let unfit = report.unfit.iter().map(|why| msg!(problem_unfit, node, why = text(why)));
     all.extend(Kind::Unfit.each("", unfit));
-    all.extend(Kind::LogFile.each("", report.log_trouble.iter().map(text)));
+    all.extend(Kind::LogFile.each("", report.log_problem.iter().map(text)));
     all.extend(Kind::Realtime.each("", report.realtime.warnings.iter().map(text)));
     let warnings = report.groups.iter().flat_map(|group| &group.health.warnings).map(text);
     all.extend(Kind::SyncDisk.each("", warnings.filter(|it| it.is(ids::sync_disk_warning))));

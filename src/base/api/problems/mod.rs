@@ -61,9 +61,9 @@ fn derive(report: &Report) -> Vec<NodeProblem> {
         Kind::Balance.each("", report.balance.iter().flat_map(|it| &it.problems).map(sentence)),
     );
     for sync in &report.syncs {
-        all.extend(Kind::Sync.each(&sync.group, sync.troubles.iter().map(text)));
+        all.extend(Kind::Sync.each(&sync.group, sync.problems.iter().map(text)));
     }
-    all.extend(Kind::Uplink.each("", report.uplinks.iter().flat_map(|it| &it.troubles).map(text)));
+    all.extend(Kind::Uplink.each("", report.uplinks.iter().flat_map(|it| &it.problems).map(text)));
     all.extend(Kind::Watch.each("", report.watches.iter().flat_map(|it| it.problems())));
     all.extend(Kind::AddressConflict.each("", super::address_conflicts::problems(report)));
     for volume in volumes_of(report) {

@@ -142,9 +142,9 @@ impl VirtualService {
 }
 
 /// Creates a real server's check with the default interval and timeout.
-pub(super) fn server_check(question: CheckKind) -> Check {
-    let is_smtp = matches!(question, CheckKind::Service { protocol: Protocol::Smtp, .. });
-    let usual = Check::new(question);
+pub(super) fn server_check(kind: CheckKind) -> Check {
+    let is_smtp = matches!(kind, CheckKind::Service { protocol: Protocol::Smtp, .. });
+    let usual = Check::new(kind);
     Check { every: CHECK_TIME, timeout: if is_smtp { usual.timeout } else { CHECK_TIME }, ..usual }
 }
 

@@ -81,7 +81,7 @@ fn server_value(
 }
 
 fn checks_value(checks: &[Check]) -> RawToml {
-    let table = |check: &Check| check.changes_from(&server_check(check.question.clone()));
+    let table = |check: &Check| check.changes_from(&server_check(check.kind.clone()));
     RawToml(match checks {
         [] => false.toml(),
         [check] => table(check).toml(),

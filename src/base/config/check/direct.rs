@@ -4,7 +4,7 @@ use crate::raw::Raw;
 use crate::{Link, Medium, ResourceSpec};
 use std::net::IpAddr;
 
-const CURE: &str = "remove `direct = true`: it is for a cable without a switch";
+const FIX: &str = "remove `direct = true`: it is for a cable without a switch";
 
 /// Reports signs that a `direct` link goes through a network switch: an error if that is certain,
 /// otherwise a warning. An incorrect `direct` does not cause a silent node to be declared dead any
@@ -15,7 +15,7 @@ pub(super) fn check(link: &Link, at: At, raw: &Raw, report: &mut Diagnostics) {
     if ends > 2 {
         let message =
             format!("{name}: a direct cable connects two machines, but `peers` lists {ends}");
-        report.error(at, message, CURE);
+        report.error(at, message, FIX);
         return;
     }
     if raw.nodes.len() > 2 {
@@ -23,7 +23,7 @@ pub(super) fn check(link: &Link, at: At, raw: &Raw, report: &mut Diagnostics) {
             "{name}: a direct cable connects two machines, but there are {} nodes",
             raw.nodes.len()
         );
-        report.warning(at, message, CURE);
+        report.warning(at, message, FIX);
         return;
     }
     let interface = link.medium.interface();
@@ -36,7 +36,7 @@ pub(super) fn check(link: &Link, at: At, raw: &Raw, report: &mut Diagnostics) {
         let message = format!(
             "{name}: clients reach {address} over the same interface, so there is probably a switch"
         );
-        report.warning(at, message, CURE);
+        report.warning(at, message, FIX);
     }
 }
 

@@ -67,8 +67,8 @@ fn check_route_source(resource: &RawResource, before: &[RawResource], report: &m
         let message = format!(
             "if Latido is killed, this route outlives {source}, and connections on it fail"
         );
-        let cure = "remove `src` or `table`: only the main table drops a route with its source";
-        report.warning(resource.at, message, cure);
+        let fix = "remove `src` or `table`: only the main table drops a route with its source";
+        report.warning(resource.at, message, fix);
     }
 }
 
@@ -83,8 +83,8 @@ fn check_sources(resources: &[RawResource], report: &mut Diagnostics) {
         };
         if !resources[..place].iter().any(is_it) {
             let message = format!("address {source} is not listed before {}", resource.name());
-            let cure = "list that address earlier in this group";
-            report.warning(resource.at, message, cure);
+            let fix = "list that address earlier in this group";
+            report.warning(resource.at, message, fix);
         }
     }
 }

@@ -35,11 +35,11 @@ pub(super) fn check(link: &Located<Medium>, raw: &Raw, report: &mut Diagnostics)
                 format_duration(dead)
             );
             let least = crate::lease::whole_ms(pace.least_dead());
-            let cure = format!(
+            let fix = format!(
                 "raise the baud rate on all nodes, shorten `slot`, or set dead above {}",
                 format_duration(least)
             );
-            report.error(link.at, message, cure);
+            report.error(link.at, message, fix);
         }
     }
     if line.flow == Flow::RtsCts {

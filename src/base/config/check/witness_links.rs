@@ -11,8 +11,8 @@ pub(super) fn witness_of(link: At, raw: &Raw, report: &mut Diagnostics) -> Optio
     let name = written.value.to_ascii_lowercase();
     let known: Vec<&str> = raw.witnesses.iter().map(|known| known.value.as_str()).collect();
     if !known.iter().any(|known| known.eq_ignore_ascii_case(&name)) {
-        let cure = did_you_mean(&name, &known, "add `[[witness]]` with this `name`");
-        report.error(written.at, format!("unknown witness {name}"), cure);
+        let fix = did_you_mean(&name, &known, "add `[[witness]]` with this `name`");
+        report.error(written.at, format!("unknown witness {name}"), fix);
     }
     if raw.to_witnesses.len() == raw.links.len() && !raw.links_unread {
         let message = "no link connects the nodes: a link with `witness` carries only votes";

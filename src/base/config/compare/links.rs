@@ -135,8 +135,8 @@ fn deaf(
             "link {name}: both {here} and {there} send only to {peer}. That is one node's own \
              address, so the other node receives nothing{rest}"
         );
-        let cure = "list the addresses of both nodes in both files: a node skips its own".into();
-        return LinkMismatch { difference: Disagreement { what, cure }, alone, word: peer };
+        let fix = "list the addresses of both nodes in both files: a node skips its own".into();
+        return LinkMismatch { difference: Disagreement { what, fix }, alone, word: peer };
     }
     let what = format!(
         "link {name}: `{}` in {here}, but `{}` in {there}. The nodes cannot communicate over \
@@ -145,9 +145,9 @@ fn deaf(
         ends(&other.medium)
     );
     let heartbeat = a.source.is_heartbeat() && b.source.is_heartbeat();
-    let cure = cure(&ours.medium, &other.medium, heartbeat).to_owned();
+    let fix = fix(&ours.medium, &other.medium, heartbeat).to_owned();
     let word = word(&ours.medium, &other.medium);
-    LinkMismatch { difference: Disagreement { what, cure }, alone, word }
+    LinkMismatch { difference: Disagreement { what, fix }, alone, word }
 }
 
 fn nothing_in_common(a: &NodeConfig, b: &NodeConfig) -> LinkMismatch {
@@ -162,11 +162,11 @@ fn nothing_in_common(a: &NodeConfig, b: &NodeConfig) -> LinkMismatch {
         names(b),
         b.source.path().display()
     );
-    let cure = "both nodes need a link of the same kind on the same cable or network".to_owned();
-    LinkMismatch { difference: Disagreement { what, cure }, alone: true, word: String::new() }
+    let fix = "both nodes need a link of the same kind on the same cable or network".to_owned();
+    LinkMismatch { difference: Disagreement { what, fix }, alone: true, word: String::new() }
 }
 
-fn cure(a: &Medium, b: &Medium, heartbeat: bool) -> &'static str {
+fn fix(a: &Medium, b: &Medium, heartbeat: bool) -> &'static str {
     if discriminant(a) != discriminant(b) {
         return "use the same kind of link on both nodes";
     }

@@ -42,9 +42,9 @@ impl RawAnnouncing {
         if address.is_ipv4() {
             return;
         }
-        let cure = "remove it: neighbours accept unsolicited advertisements (RFC 4861, 7.2.6)";
+        let fix = "remove it: neighbours accept unsolicited advertisements (RFC 4861, 7.2.6)";
         let refuse = |at: At, key: &str, report: &mut Diagnostics| {
-            report.error(at, format!("`{key}` does not apply to an IPv6 address"), cure);
+            report.error(at, format!("`{key}` does not apply to an IPv6 address"), fix);
         };
         if let Some(check) = self.check.as_ref().filter(|check| check.value) {
             refuse(check.at, "announce_check", report);
@@ -89,12 +89,8 @@ fn read_neighbours(table: &TomlTable, report: &mut Diagnostics) -> Option<Locate
         match text.value.parse::<Ipv4Addr>() {
             Ok(address) => neighbours.push(address),
             Err(_) => {
-                let cure = "list neighbours by IPv4 address, such as \"192.168.0.1\"";
-                report.error(
-                    text.at,
-                    format!("`{}` is not a valid IPv4 address", text.value),
-                    cure,
-                );
+                let fix = "list neighbours by IPv4 address, such as \"192.168.0.1\"";
+                report.error(text.at, format!("`{}` is not a valid IPv4 address", text.value), fix);
             }
         }
     }

@@ -51,8 +51,8 @@ fn read_list(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics)
         DeValue::Table(_) => table.table("check", "a check", report).into_iter().collect(),
         DeValue::String(text) => {
             let message = format!("`{text}` has no check type");
-            let cure = "for example `check = { http = \"http://192.168.0.20/\" }`";
-            report.error(table.at("check"), message, cure);
+            let fix = "for example `check = { http = \"http://192.168.0.20/\" }`";
+            report.error(table.at("check"), message, fix);
             Vec::new()
         }
         _ => table.tables("check", "a check", report),
@@ -93,9 +93,9 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
             0 => "this check has no type".to_owned(),
             _ => format!("a check can have only one type, found {}", found.join(" and ")),
         };
-        let cure =
+        let fix =
             "for example `{ http = \"http://192.168.0.20/\" }` or `{ tcp = \"192.168.0.20:80\" }`";
-        report.error(table.at, message, cure);
+        report.error(table.at, message, fix);
         return None;
     };
     let keys = KINDS.iter().find(|(key, _)| *key == kind).map_or(&[][..], |(_, keys)| *keys);
@@ -103,11 +103,11 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
         let message = format!("`{key}` does not apply to {kind} checks");
         report.error(table.at(key), message, "remove it");
     }
-    let question = question(table, kind, subject, report)?;
+    let check_kind = check_kind(table, kind, subject, report)?;
     let mut check = match subject {
-        CheckSubject::RealServer => server_check(question),
-        CheckSubject::Track => crate::tracking::default_check(question),
-        CheckSubject::Resource | CheckSubject::Watch => Check::new(question),
+        CheckSubject::RealServer => server_check(check_kind),
+        CheckSubject::Track => crate::tracking::default_check(check_kind),
+        CheckSubject::Resource | CheckSubject::Watch => Check::new(check_kind),
     };
     check.options = options(table, check.options.strict, report);
     validate_options(&check, table, report);
@@ -125,9 +125,9 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
     if kind == Protocol::Ssh.word() && check.every < Duration::from_secs(1) {
         let message = "OpenSSH 9.8 and later block an address that connects more than once a \
                        second without logging in; the check then fails";
-        let cure = "write `every = \"1s\"` or more, or add the nodes to \
+        let fix = "write `every = \"1s\"` or more, or add the nodes to \
                     `PerSourcePenaltyExemptList` in sshd_config";
-        report.warning(table.at("every"), message, cure);
+        report.warning(table.at("every"), message, fix);
     }
     Some(check)
 }
@@ -149,7 +149,7 @@ fn validate_options(check: &Check, table: &TomlTable, report: &mut Diagnostics) 
         let fix = r"use single quotes and escape special characters: `matches = 'OK \(\d+\)'`";
         report.error(table.at("matches"), message, fix);
     }
-    let CheckKind::Http { status, .. } = &check.question else { return };
+    let CheckKind::Http { status, .. } = &check.kind else { return };
     if options
         .host
         .as_ref()
@@ -170,7 +170,7 @@ fn validate_options(check: &Check, table: &TomlTable, report: &mut Diagnostics) 
     }
 }
 
-fn question(
+fn check_kind(
     table: &TomlTable,
     kind: &str,
     subject: CheckSubject,
@@ -214,8 +214,8 @@ fn question(
         "dns" => {
             let (host, port) = place(&table.string("dns", report)?, Some(53), subject, report)?;
             let Some(name) = text("name", report) else {
-                let cure = "add `name = \"www.example.org\"`";
-                report.error(table.at, "`name` is required for a dns check", cure);
+                let fix = "add `name = \"www.example.org\"`";
+                report.error(table.at, "`name` is required for a dns check", fix);
                 return None;
             };
             CheckKind::Dns { host, port, name, answer: text("answer", report) }
@@ -223,8 +223,8 @@ fn question(
         "exec" => {
             let command = table.strings("exec", report)?;
             if !command.first().is_some_and(|program| program.value.starts_with('/')) {
-                let cure = "for example `exec = [\"/usr/lib/nagios/…\"]`";
-                report.error(table.at("exec"), "`exec` needs the absolute path of a program", cure);
+                let fix = "for example `exec = [\"/usr/lib/nagios/…\"]`";
+                report.error(table.at("exec"), "`exec` needs the absolute path of a program", fix);
             }
             let command = command.into_iter().map(|word| word.value).collect();
             CheckKind::Exec { command, user: text("user", report) }
@@ -242,8 +242,8 @@ fn question(
 fn full_url(url: &Located<String>, kind: &str, report: &mut Diagnostics) -> String {
     let text = url.value.trim();
     if text.is_empty() || text.contains(|c: char| c.is_whitespace() || c.is_control()) {
-        let cure = "for example \"http://192.168.0.20/\"";
-        report.error(url.at, format!("`{}` is not a valid URL", url.value), cure);
+        let fix = "for example \"http://192.168.0.20/\"";
+        report.error(url.at, format!("`{}` is not a valid URL", url.value), fix);
     }
     match text.split_once("://") {
         Some(("http" | "https", _)) => text.to_owned(),
@@ -265,8 +265,8 @@ fn place(
 ) -> Option<(String, u16)> {
     let text = written.value.trim();
     if let Some((_, rest)) = text.split_once("://") {
-        let cure = format!("write only the host: \"{}\"", rest.trim_end_matches('/'));
-        report.error(written.at, format!("`{text}` is not a valid host"), cure);
+        let fix = format!("write only the host: \"{}\"", rest.trim_end_matches('/'));
+        report.error(written.at, format!("`{text}` is not a valid host"), fix);
         return None;
     }
     let (host, port) = match text.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
@@ -276,10 +276,10 @@ fn place(
         }
         None => (text, None),
     };
-    if let Err(cure) = values::peer(host)
+    if let Err(fix) = values::peer(host)
         && !(matches!(subject, CheckSubject::Watch | CheckSubject::RealServer) && host == EACH_HOST)
     {
-        report.error(written.at, format!("`{host}` is not a valid host"), cure);
+        report.error(written.at, format!("`{host}` is not a valid host"), fix);
         return None;
     }
     let port = match port.map(|port| (port, port.parse().ok().filter(|port| *port > 0))) {

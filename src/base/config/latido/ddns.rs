@@ -30,8 +30,8 @@ fn read_one(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -
     let words = DdnsProvider::ALL.map(|(word, ..)| word);
     let Some(written) = word(table, "provider", &words, report) else {
         if !table.has("provider") {
-            let cure = format!("add `provider = \"noip\"`: one of {}", words.join(", "));
-            report.error(table.at, "`provider` is missing", cure);
+            let fix = format!("add `provider = \"noip\"`: one of {}", words.join(", "));
+            report.error(table.at, "`provider` is missing", fix);
         }
         return None;
     };
@@ -104,11 +104,11 @@ fn server(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) -
     let Some(written) = table.string("server", report) else {
         let usual = provider.usual_server();
         if usual.is_empty() && !table.has("server") {
-            let cure = match is_web {
+            let fix = match is_web {
                 true => "add `server = \"https://…/nic/update\"`: see the provider's documentation",
                 false => "add `server = \"ns1.example.org\"`: the zone's primary name server",
             };
-            report.error(table.at, "`server` is missing", cure);
+            report.error(table.at, "`server` is missing", fix);
         }
         return (!usual.is_empty()).then(|| usual.to_owned());
     };
@@ -122,11 +122,11 @@ fn server(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) -
     } && (parts.login, parts.fragment) == (None, None)
         && (takes_query || parts.query.is_none());
     if !right || !is_web && written.value.contains('/') {
-        let cure = match is_web {
+        let fix = match is_web {
             true => "for example \"https://dyn.example.org/nic/update\", without credentials",
             false => "for example \"ns1.example.org\" or \"10.0.0.1:53\"",
         };
-        report.error(written.at, format!("`{}` is not a valid server", written.value), cure);
+        report.error(written.at, format!("`{}` is not a valid server", written.value), fix);
     } else if is_web {
         warn_of_unsent_parts(&written, report);
     }
@@ -152,21 +152,21 @@ fn login(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) ->
         (table.string("user", report), path(table, "password_file", report));
     let word = provider.word();
     if !provider.has_users() && table.has("user") {
-        let cure = "remove it: the token in `password_file` identifies you";
-        report.error(table.at("user"), format!("`user` does not apply to {word}"), cure);
+        let fix = "remove it: the token in `password_file` identifies you";
+        report.error(table.at("user"), format!("`user` does not apply to {word}"), fix);
     }
     if provider.has_users() && !table.has("user") {
-        let cure = match provider {
+        let fix = match provider {
             DdnsProvider::NameServer => "add `user`: the key's name on the name server",
             DdnsProvider::DeSec => "add `user`: your domain at deSEC",
             _ => "add `user`: your login name at the provider",
         };
-        report.error(table.at, format!("`user` is required for {word}"), cure);
+        report.error(table.at, format!("`user` is required for {word}"), fix);
         return None;
     }
     if !table.has("password_file") {
-        let cure = "add `password_file = \"/etc/latido/ddns\"`: a file that only root can read";
-        report.error(table.at, format!("{word} requires a password, token or key"), cure);
+        let fix = "add `password_file = \"/etc/latido/ddns\"`: a file that only root can read";
+        report.error(table.at, format!("{word} requires a password, token or key"), fix);
     }
     let user = user.map(|user| user.value).unwrap_or_default();
     Some(Login { user, password_file: password_file?, password: String::new() })
@@ -178,15 +178,15 @@ fn group(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> O
     let Some(written) = table.string("group", report) else {
         let first = names.first().filter(|_| !table.has("group")).cloned();
         if names.is_empty() {
-            let cure = "add a [[group]]: its owner updates the DNS records";
-            report.error(table.at, "[[ddns]] requires a group", cure);
+            let fix = "add a [[group]]: its owner updates the DNS records";
+            report.error(table.at, "[[ddns]] requires a group", fix);
         }
         return first;
     };
     if !names.contains(&written.value) {
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        let cure = did_you_mean(&written.value, &names, "use the name of a [[group]]");
-        report.error(written.at, format!("unknown group \"{}\"", written.value), cure);
+        let fix = did_you_mean(&written.value, &names, "use the name of a [[group]]");
+        report.error(written.at, format!("unknown group \"{}\"", written.value), fix);
     }
     Some(written.value)
 }

@@ -84,7 +84,7 @@ fn read_device(table: &TomlTable, report: &mut Diagnostics) -> Option<RawDevice>
 
 fn read_nodes(table: &TomlTable, report: &mut Diagnostics) -> Vec<Located<String>> {
     let lower = |node: Located<String>| Located::new(node.value.to_ascii_lowercase(), node.at);
-    let cure = "add `node = \"b\"`, or `nodes = [\"a\", \"b\"]`";
+    let fix = "add `node = \"b\"`, or `nodes = [\"a\", \"b\"]`";
     let nodes: Vec<_> = match (table.has("node"), table.has("nodes")) {
         (true, true) => {
             report.error(table.at("nodes"), "both `node` and `nodes` are set", "merge them");
@@ -97,7 +97,7 @@ fn read_nodes(table: &TomlTable, report: &mut Diagnostics) -> Vec<Located<String
         }
     };
     if nodes.is_empty() && !table.has("node") {
-        report.error(table.at, "this fence device has no target node", cure);
+        report.error(table.at, "this fence device has no target node", fix);
     }
     nodes
 }
@@ -108,10 +108,10 @@ fn read_method(table: &TomlTable, report: &mut Diagnostics) -> Method {
         "off" => Method::Off,
         "reset" => Method::Reset,
         other => {
-            let cure = "\"off\" (power off, confirm, power on) or \"reset\" (for devices that can \
+            let fix = "\"off\" (power off, confirm, power on) or \"reset\" (for devices that can \
                         only reset)";
-            let cure = did_you_mean(other, &["off", "reset"], cure);
-            report.error(text.at, format!("method cannot be \"{other}\""), cure);
+            let fix = did_you_mean(other, &["off", "reset"], fix);
+            report.error(text.at, format!("method cannot be \"{other}\""), fix);
             Method::Off
         }
     }
@@ -226,8 +226,8 @@ fn read_stonith(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKin
             let line = table.string("params", report)?;
             report.hide(line.at);
             if line.value.contains(char::is_control) || line.value.len() > OPTION_BYTES_MAX {
-                let cure = format!("at most {OPTION_BYTES_MAX} bytes, without control characters");
-                report.error(line.at, "`params` must be one line of values", cure);
+                let fix = format!("at most {OPTION_BYTES_MAX} bytes, without control characters");
+                report.error(line.at, "`params` must be one line of values", fix);
             }
             Parameters::Line(line.value)
         }
@@ -320,8 +320,8 @@ pub(super) fn read_own(document: &TomlTable, report: &mut Diagnostics) -> Option
     let table = document.table("self_fence", "[self_fence]", report)?;
     table.only(keys_of("[self_fence]"), report);
     if !table.has("command") {
-        let cure = "add `command = [\"/sbin/reboot\", \"-f\", \"-n\"]`";
-        report.error(table.at, "`command` is missing in [self_fence]", cure);
+        let fix = "add `command = [\"/sbin/reboot\", \"-f\", \"-n\"]`";
+        report.error(table.at, "`command` is missing in [self_fence]", fix);
     }
     let takes = limit(&table, "takes", TIMEOUT_MAX, fence::TAKES, report);
     let command = read_command(&table, report)?;

@@ -77,9 +77,9 @@ pub(super) fn read(
         // `prefer` defaults to the order of `nodes`.
         let prefer = table.strings("prefer", report).or_else(|| nodes.clone()).unwrap_or_default();
         if table.has("prefer") && prefer.is_empty() {
-            let cure =
+            let fix =
                 "list the nodes, preferred first, or omit `prefer` to use the order of `nodes`";
-            report.error(table.at("prefer"), "no node may own this group", cure);
+            report.error(table.at("prefer"), "no node may own this group", fix);
         }
         let lower = |node: Located<String>| Located::new(node.value.to_ascii_lowercase(), node.at);
         let failback = read_failback(&table, report);
@@ -152,13 +152,13 @@ fn read_failback(table: &TomlTable, report: &mut Diagnostics) -> Failback {
         "auto" => Failback::Auto,
         "manual" => Failback::Manual,
         other => {
-            let cure = "\"auto\" (it returns to its preferred node) or \"manual\" (it stays)";
-            let cure = match other {
+            let fix = "\"auto\" (it returns to its preferred node) or \"manual\" (it stays)";
+            let fix = match other {
                 "on" | "always" | "yes" | "true" => "did you mean `auto`?".to_string(),
                 "off" | "never" | "no" | "false" => "did you mean `manual`?".to_string(),
-                _ => did_you_mean(other, &["auto", "manual"], cure),
+                _ => did_you_mean(other, &["auto", "manual"], fix),
             };
-            report.error(text.at, format!("failback cannot be \"{other}\""), cure);
+            report.error(text.at, format!("failback cannot be \"{other}\""), fix);
             Failback::Auto
         }
     }
@@ -210,9 +210,9 @@ fn read_resource(
         [("ipvs", ..)] => super::balance::resource(table, report),
         [("ocf", ..)] => resource_kinds::ocf(table, &common, report),
         [] => {
-            let cure = "add `address = \"192.168.0.20/24\"`, `service = \"vsftpd\"` or `script = \
+            let fix = "add `address = \"192.168.0.20/24\"`, `service = \"vsftpd\"` or `script = \
                  \"/path\"`";
-            report.error(table.at, "this resource has no type", cure);
+            report.error(table.at, "this resource has no type", fix);
             None
         }
         _ => {
@@ -264,31 +264,31 @@ fn read_address(
         None => (text.value.trim(), None),
     };
     let Ok(address) = address.parse::<IpAddr>() else {
-        let cure = match values::address_meant(&text.value) {
+        let fix = match values::address_meant(&text.value) {
             Some(meant) => format!("did you mean \"{meant}\"?"),
             None => "write it as \"192.168.0.20/24\" or \"2001:db8::20/64\"".to_string(),
         };
-        report.error(text.at, format!("`{}` is not a valid address", text.value), cure);
+        report.error(text.at, format!("`{}` is not a valid address", text.value), fix);
         return None;
     };
     let prefix = match bits.map(|bits| values::prefix(bits, address)).transpose() {
         Ok(prefix) => prefix,
-        Err(cure) => {
+        Err(fix) => {
             let message = format!("`/{}` is not a valid prefix length", bits.unwrap_or_default());
-            report.error(text.at, message, cure);
+            report.error(text.at, message, fix);
             None
         }
     };
     let interface = table.string("interface", report);
     if let Some(name) = &interface
-        && let Err(cure) = values::interface(&name.value)
+        && let Err(fix) = values::interface(&name.value)
     {
-        let cure = if name.value.contains(':') {
-            format!("{cure}; for an alias, use `label = \"{}\"`", name.value)
+        let fix = if name.value.contains(':') {
+            format!("{fix}; for an alias, use `label = \"{}\"`", name.value)
         } else {
-            cure
+            fix
         };
-        report.error(name.at, format!("`{}` is not a valid interface", name.value), cure);
+        report.error(name.at, format!("`{}` is not a valid interface", name.value), fix);
     } else if let Some(name) = interface.as_ref().filter(|name| name.value.contains([',', ';'])) {
         let message = format!("`{}` is not a valid interface", name.value);
         report.stops_group(name.at, message, "specify one interface, such as \"eth0\"");
@@ -350,13 +350,13 @@ fn read_service(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceS
     let name = text.value.strip_suffix(".service").unwrap_or(&text.value).to_string();
     let odd = |c: char| c == '/' || c.is_whitespace() || c.is_control();
     if name.is_empty() || name.len() > 255 || name.starts_with('-') || name.contains(odd) {
-        let cure = match service_meant(&text.value) {
+        let fix = match service_meant(&text.value) {
             Some(meant) => format!("write only the name: \"{meant}\""),
             None => "use the name of a systemd unit or of a script in /etc/init.d; for a path use \
                  `script`"
                 .to_string(),
         };
-        report.error(text.at, format!("`{}` is not a valid service name", text.value), cure);
+        report.error(text.at, format!("`{}` is not a valid service name", text.value), fix);
     } else if name.parse::<IpAddr>().is_ok() || values::looks_numeric(&name) {
         let message = format!("`{name}` is an address, not a service");
         report.stops_group(text.at, message, format!("write `{{ address = \"{name}\" }}`"));
@@ -379,8 +379,8 @@ fn read_script(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSp
     let script_dirs = read_dirs(table, report);
     let bare = !text.value.is_empty() && !text.value.contains('/') && !script_dirs.is_empty();
     if !bare && !text.value.starts_with('/') {
-        let cure = "start it with `/`, or set the search path with `script_dirs`";
-        report.error(text.at, format!("`{}` is not an absolute path", text.value), cure);
+        let fix = "start it with `/`, or set the search path with `script_dirs`";
+        report.error(text.at, format!("`{}` is not an absolute path", text.value), fix);
     }
     let args = table.strings("args", report).unwrap_or_default();
     let args = args.into_iter().map(|arg| arg.value).collect();

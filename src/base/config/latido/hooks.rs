@@ -16,8 +16,8 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Hoo
         _ => table.strings("program", report).unwrap_or_default(),
     };
     if !program.first().is_some_and(|program| program.value.starts_with('/')) {
-        let cure = "for example `program = \"/etc/latido/hook\"`";
-        report.error(table.at("program"), "the absolute path of a program is required", cure);
+        let fix = "for example `program = \"/etc/latido/hook\"`";
+        report.error(table.at("program"), "the absolute path of a program is required", fix);
         return None;
     }
     let mut timeout = Hooks::TIMEOUT;
@@ -30,8 +30,8 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Hoo
     let events = table.strings("events", report).unwrap_or_default();
     for event in events.iter().filter(|event| !EVENTS.contains(&event.value.as_str())) {
         let others = format!("one of {}", EVENTS.join(", "));
-        let cure = did_you_mean(&event.value, &EVENTS, &others);
-        report.error(event.at, format!("unknown event \"{}\"", event.value), cure);
+        let fix = did_you_mean(&event.value, &EVENTS, &others);
+        report.error(event.at, format!("unknown event \"{}\"", event.value), fix);
     }
     Some(Hooks {
         program: program.into_iter().map(|word| word.value).collect(),

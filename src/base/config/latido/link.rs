@@ -53,9 +53,9 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Links {
                 None
             }
             (None, _) => {
-                let cure = "add `udp = \"broadcast\"` (or \"multicast\", \"unicast\"), \
+                let fix = "add `udp = \"broadcast\"` (or \"multicast\", \"unicast\"), \
                             `ethernet = \"eth1\"` or `serial = \"/dev/ttyUSB0\"`";
-                report.error(table.at, "this link has no type", cure);
+                report.error(table.at, "this link has no type", fix);
                 None
             }
         };
@@ -75,8 +75,8 @@ fn read_wire(table: &TomlTable, report: &mut Diagnostics) -> Option<Located<Wire
     refuse(table, &["vlan", "ethertype", "direct", "witness"], "gpio", report);
     refuse(table, &SERIAL_ONLY, "gpio", report);
     if !table.has("watch") {
-        let cure = "add `watch = \"…\"`, the pin that is wired to the other node's `gpio` pin";
-        report.error(table.at, "a heartbeat wire needs two pins", cure);
+        let fix = "add `watch = \"…\"`, the pin that is wired to the other node's `gpio` pin";
+        report.error(table.at, "a heartbeat wire needs two pins", fix);
     }
     let drive = panel::pin(table, "gpio", report)?;
     let watch = panel::pin(table, "watch", report)?;
@@ -119,18 +119,18 @@ fn read_udp(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> {
     let kind = table.string("udp", report)?;
     if !KINDS.contains(&kind.value.as_str()) {
         let all = "\"broadcast\", \"multicast\" or \"unicast\"";
-        let cure = did_you_mean(&kind.value, &KINDS, all);
-        report.error(kind.at, format!("unknown udp link type \"{}\"", kind.value), cure);
+        let fix = did_you_mean(&kind.value, &KINDS, all);
+        report.error(kind.at, format!("unknown udp link type \"{}\"", kind.value), fix);
         return None;
     }
     if !table.has("interface") {
-        let cure =
+        let fix =
             "add `interface = \"eth0\"`: each link is one network path, bound to one interface";
-        report.error(table.at, "this link has no interface", cure);
+        report.error(table.at, "this link has no interface", fix);
     }
     let interface = table.string("interface", report)?;
-    if let Err(cure) = values::interface(&interface.value) {
-        report.error(interface.at, format!("`{}` is not a valid interface", interface.value), cure);
+    if let Err(fix) = values::interface(&interface.value) {
+        report.error(interface.at, format!("`{}` is not a valid interface", interface.value), fix);
     }
     let interface = interface.value;
     let port = table.integer("port", 1..=65_535, report);
@@ -159,8 +159,8 @@ fn read_ethernet(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> 
     refuse(table, &["interface", "port", "group", "ttl"], "raw Ethernet", report);
     refuse(table, &SERIAL_ONLY, "raw Ethernet", report);
     let interface = table.string("ethernet", report)?;
-    if let Err(cure) = values::interface(&interface.value) {
-        report.error(interface.at, format!("`{}` is not a valid interface", interface.value), cure);
+    if let Err(fix) = values::interface(&interface.value) {
+        report.error(interface.at, format!("`{}` is not a valid interface", interface.value), fix);
     }
     let vlan = table.integer("vlan", 1..=4094, report);
     let vlan = vlan.and_then(|vlan| u16::try_from(vlan).ok());
@@ -168,8 +168,8 @@ fn read_ethernet(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> 
     let ethertype = ethertype.and_then(|number| u16::try_from(number).ok()).unwrap_or(ETHERTYPE);
     if let Some(owner) = owner_of(ethertype) {
         let message = format!("EtherType {ethertype:#06x} is reserved for {owner}");
-        let cure = "use the default (0x88b5) or 0x88b6: both are for private use";
-        report.error(table.at("ethertype"), message, cure);
+        let fix = "use the default (0x88b5) or 0x88b6: both are for private use";
+        report.error(table.at("ethertype"), message, fix);
     }
     let peers = read_macs(table, report);
     Some(Medium::Ethernet { interface: interface.value, vlan, peers, ethertype })
@@ -197,8 +197,8 @@ fn read_macs(table: &TomlTable, report: &mut Diagnostics) -> Vec<Mac> {
     let mut macs = Vec::new();
     let written = table.strings("peers", report);
     if written.as_ref().is_some_and(Vec::is_empty) {
-        let cure = "remove `peers` for broadcast, or list the MAC addresses of all nodes";
-        report.error(table.at("peers"), "`peers` is empty", cure);
+        let fix = "remove `peers` for broadcast, or list the MAC addresses of all nodes";
+        report.error(table.at("peers"), "`peers` is empty", fix);
     }
     for peer in written.unwrap_or_default() {
         match peer.value.parse::<Mac>() {
@@ -206,9 +206,9 @@ fn read_macs(table: &TomlTable, report: &mut Diagnostics) -> Vec<Mac> {
                 report.error(peer.at, format!("{mac} appears twice"), "list it once");
             }
             Ok(mac) => macs.push(mac),
-            Err(cure) => {
+            Err(fix) => {
                 let message = format!("`{}` is not a valid unicast MAC address", peer.value);
-                report.error(peer.at, message, cure);
+                report.error(peer.at, message, fix);
             }
         }
     }
@@ -219,10 +219,10 @@ fn read_macs(table: &TomlTable, report: &mut Diagnostics) -> Vec<Mac> {
 }
 
 fn read_group(table: &TomlTable, report: &mut Diagnostics) -> Option<IpAddr> {
-    const CURE: &str = "for example \"239.255.6.94\" (224.0.0.0/4) or \"ff02::6:94\" (ff00::/8)";
+    const FIX: &str = "for example \"239.255.6.94\" (224.0.0.0/4) or \"ff02::6:94\" (ff00::/8)";
     let Some(text) = table.string("group", report) else {
         if !table.has("group") {
-            report.error(table.at, "a multicast link requires `group`", CURE);
+            report.error(table.at, "a multicast link requires `group`", FIX);
         }
         return None;
     };
@@ -232,7 +232,7 @@ fn read_group(table: &TomlTable, report: &mut Diagnostics) -> Option<IpAddr> {
             report.error(
                 text.at,
                 format!("`{}` is not a valid multicast address", text.value),
-                CURE,
+                FIX,
             );
             None
         }
@@ -242,14 +242,14 @@ fn read_group(table: &TomlTable, report: &mut Diagnostics) -> Option<IpAddr> {
 fn read_peers(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
     let peers = table.strings("peers", report).unwrap_or_default();
     if peers.is_empty() {
-        let cure = "add `peers = [\"192.168.0.21\", \"192.168.0.22\"]`: addresses of all nodes; \
+        let fix = "add `peers = [\"192.168.0.21\", \"192.168.0.22\"]`: addresses of all nodes; \
                     a node skips its own. A witness can use `listen` instead (docs/fleet.md)";
-        report.error(table.at("peers"), "a unicast link requires `peers`", cure);
+        report.error(table.at("peers"), "a unicast link requires `peers`", fix);
     }
     let mut names: Vec<String> = Vec::new();
     for peer in peers {
-        if let Err(cure) = values::peer(&peer.value) {
-            report.error(peer.at, format!("`{}` is not a valid peer", peer.value), cure);
+        if let Err(fix) = values::peer(&peer.value) {
+            report.error(peer.at, format!("`{}` is not a valid peer", peer.value), fix);
         }
         if names.contains(&peer.value) {
             report.error(peer.at, format!("{} appears twice", peer.value), "list it once");

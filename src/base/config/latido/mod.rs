@@ -61,8 +61,8 @@ pub(super) fn load(
     ring: KeyRing<'_>,
     report: &mut Diagnostics,
 ) -> Option<NodeConfig> {
-    let cure = "create it (see docs/configuration.md), or pass its path with --config";
-    let (file, text) = files::text(report, path, Syntax::Toml, cure)?;
+    let fix = "create it (see docs/configuration.md), or pass its path with --config";
+    let (file, text) = files::text(report, path, Syntax::Toml, fix)?;
     load_text(path, (file, &text), node, ring, report)
 }
 
@@ -139,7 +139,7 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
         hooks: hooks::read(&document, report),
         programs: programs::read(&document, report),
         environment: programs::environment(&document, report),
-        desk: web::read(&document, report),
+        web: web::read(&document, report),
         syncs,
         volumes,
         uplinks,
@@ -170,7 +170,7 @@ pub fn link_of(text: &str) -> Result<super::Link, String> {
     let links = link::read(&TomlTable::document(document.get_ref(), file), &mut report);
     let found = report.finish();
     if let Some(error) = found.iter().find(|found| found.severity == super::Severity::Error) {
-        return Err(format!("{}; {}", error.message, error.cure));
+        return Err(format!("{}; {}", error.message, error.fix));
     }
     let named = super::check::name_links(links.media.iter().map(|link| &link.value));
     let first = named.into_iter().next().ok_or_else(|| "no link is defined".to_owned())?;
@@ -180,9 +180,9 @@ pub fn link_of(text: &str) -> Result<super::Link, String> {
 fn read_cluster(document: &TomlTable, report: &mut Diagnostics) -> (String, Vec<Located<String>>) {
     let Some(table) = document.table("cluster", "[cluster]", report) else {
         if !document.has("cluster") {
-            let cure =
+            let fix =
                 "start the file with `[cluster]`, `name = \"…\"` and `nodes = [\"…\", \"…\"]`";
-            report.error(document.at, "[cluster] is missing", cure);
+            report.error(document.at, "[cluster] is missing", fix);
         }
         return (String::new(), Vec::new());
     };
@@ -206,8 +206,8 @@ fn read_cluster(document: &TomlTable, report: &mut Diagnostics) -> (String, Vec<
     let mut nodes: Vec<Located<String>> = Vec::new();
     for mut node in table.strings("nodes", report).unwrap_or_default() {
         node.value.make_ascii_lowercase();
-        if let Err(cure) = values::node_name(&node.value) {
-            report.error(node.at, format!("`{}` is not a valid node name", node.value), cure);
+        if let Err(fix) = values::node_name(&node.value) {
+            report.error(node.at, format!("`{}` is not a valid node name", node.value), fix);
         }
         if nodes.iter().any(|other| other.value == node.value) {
             report.error(node.at, format!("node {} appears twice", node.value), "list it once");
@@ -223,13 +223,13 @@ fn read_witnesses(document: &TomlTable, report: &mut Diagnostics) -> Vec<Located
     for table in document.tables("witness", "[[witness]]", report) {
         table.only(keys_of("[[witness]]"), report);
         if !table.has("name") {
-            let cure = "add `name = \"…\"`, matching `latido witness --name`";
-            report.error(table.at, "this witness has no name", cure);
+            let fix = "add `name = \"…\"`, matching `latido witness --name`";
+            report.error(table.at, "this witness has no name", fix);
         }
         let Some(mut name) = table.string("name", report) else { continue };
         name.value.make_ascii_lowercase();
-        if let Err(cure) = values::node_name(&name.value) {
-            report.error(name.at, format!("`{}` is not a valid witness name", name.value), cure);
+        if let Err(fix) = values::node_name(&name.value) {
+            report.error(name.at, format!("`{}` is not a valid witness name", name.value), fix);
         }
         witnesses.push(name);
     }
@@ -268,9 +268,9 @@ fn read_quorum(document: &TomlTable, report: &mut Diagnostics) -> (Rule, StopFai
     fencing.own = fence::read_own(document, report);
     let Some(table) = document.table("quorum", "[quorum]", report) else {
         if !document.has("quorum") {
-            let cure = "add `[quorum]` and `rule = \"assume-dead\"`: a silent peer is assumed \
+            let fix = "add `[quorum]` and `rule = \"assume-dead\"`: a silent peer is assumed \
                         dead, so if all links fail both nodes run every group (split brain)";
-            report.error(document.at, "[quorum] is missing", cure);
+            report.error(document.at, "[quorum] is missing", fix);
         }
         return (Rule::AssumeDead, StopFailure::Block, fencing);
     };
@@ -290,8 +290,8 @@ fn read_rule(table: &TomlTable, report: &mut Diagnostics) -> Rule {
             "majority" => return Rule::Majority,
             "fencing" => return Rule::Fencing,
             other => {
-                let cure = did_you_mean(other, &["assume-dead", "majority", "fencing"], MEANING);
-                report.error(rule.at, format!("unknown rule \"{other}\""), cure);
+                let fix = did_you_mean(other, &["assume-dead", "majority", "fencing"], MEANING);
+                report.error(rule.at, format!("unknown rule \"{other}\""), fix);
             }
         },
         None if !table.has("rule") => report.error(table.at, "`rule` is missing", MEANING),
@@ -312,10 +312,10 @@ fn read_stop_failure(
         None => default_stop_failure(rule, own),
         Some(text) => match text.value.as_str() {
             "release" if rule != Rule::AssumeDead => {
-                let cure = "remove it: by default a takeover waits until it is known to be safe";
+                let fix = "remove it: by default a takeover waits until it is known to be safe";
                 let message = "with stop_failure = \"release\", a resource that fails to stop \
                                runs on two nodes";
-                report.warning(text.at, message, cure);
+                report.warning(text.at, message, fix);
                 StopFailure::Release
             }
             "release" => StopFailure::Release,
@@ -324,11 +324,11 @@ fn read_stop_failure(
             "fence" => StopFailure::Fence,
             other => {
                 let message = format!("stop_failure cannot be \"{other}\"");
-                let cure = "\"release\" (the other node takes over; favours availability), \
+                let fix = "\"release\" (the other node takes over; favours availability), \
                             \"block\" (no takeover until an administrator intervenes), \"reset\" \
                             (this machine resets itself) or \"fence\" (the other node fences it)";
                 let all = ["release", "block", "reset", "fence"];
-                report.error(text.at, message, did_you_mean(other, &all, cure));
+                report.error(text.at, message, did_you_mean(other, &all, fix));
                 StopFailure::Release
             }
         },
@@ -341,27 +341,27 @@ fn read_keys(
     ring: KeyRing<'_>,
     report: &mut Diagnostics,
 ) -> Option<ClusterKeys> {
-    const CURE: &str = "run `latido keygen`, and add `[keys]` with `file = \"/etc/latido/keys\"`";
+    const FIX: &str = "run `latido keygen`, and add `[keys]` with `file = \"/etc/latido/keys\"`";
     let Some(table) = document.table("keys", "[keys]", report) else {
         if !document.has("keys") {
-            report.error(document.at, "[keys] is missing", CURE);
+            report.error(document.at, "[keys] is missing", FIX);
         }
         return None;
     };
     table.only(keys_of("[keys]"), report);
     if table.boolean("authenticated", report) == Some(false) {
         if table.has("file") {
-            let cure = "remove `authenticated = false` to use the keys, or remove `file`";
-            report.error(table.at("file"), "the key file would be ignored", cure);
+            let fix = "remove `authenticated = false` to use the keys, or remove `file`";
+            report.error(table.at("file"), "the key file would be ignored", fix);
         }
         let message =
             "unauthenticated: anyone who can send on these links can take control of the cluster";
-        report.warning(table.at("authenticated"), message, CURE);
+        report.warning(table.at("authenticated"), message, FIX);
         return Some(keys::unauthenticated());
     }
     let Some(file) = table.string("file", report) else {
         if !table.has("file") {
-            report.error(table.at, "`file` is missing", CURE);
+            report.error(table.at, "`file` is missing", FIX);
         }
         return None;
     };
@@ -391,8 +391,8 @@ fn read_log(document: &TomlTable, report: &mut Diagnostics) -> Log {
     let syslog = table.string("syslog", report).map(|name| {
         if !values::FACILITIES.contains(&name.value.as_str()) {
             let others = format!("one of {}", values::FACILITIES.join(", "));
-            let cure = did_you_mean(&name.value, &values::FACILITIES, &others);
-            report.error(name.at, format!("unknown syslog facility {}", name.value), cure);
+            let fix = did_you_mean(&name.value, &values::FACILITIES, &others);
+            report.error(name.at, format!("unknown syslog facility {}", name.value), fix);
         }
         name.value
     });

@@ -51,8 +51,8 @@ fn watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Watch> {
     let hosts = table.has("hosts").then(|| texts(table, "hosts", report));
     for host in hosts.iter().flatten() {
         if host.value.is_empty() || host.value.contains(char::is_whitespace) {
-            let cure = "use one string per host: [\"www\", \"192.168.0.7\"]";
-            report.error(host.at, format!("`{}` is not a valid host", host.value), cure);
+            let fix = "use one string per host: [\"www\", \"192.168.0.7\"]";
+            report.error(host.at, format!("`{}` is not a valid host", host.value), fix);
         }
     }
     let hosts = hosts.map(|hosts| hosts.into_iter().map(|host| host.value).collect());
@@ -87,8 +87,8 @@ fn service(
     service.settings.inherit(shared);
     service.check = checks::of_watch(table, report);
     if table.has("check") && table.has("monitor") {
-        let cure = "remove one, or define two services";
-        report.error(table.at("monitor"), "both `check` and `monitor` are set", cure);
+        let fix = "remove one, or define two services";
+        report.error(table.at("monitor"), "both `check` and `monitor` are set", fix);
     }
     for Located { value, at } in texts(table, "environment", report) {
         match value.split_once('=').filter(|(name, _)| is_variable(name)) {
@@ -106,10 +106,11 @@ fn service(
     if table.boolean("notify", report).unwrap_or(service.periods.is_empty()) {
         // Notify on failure, when the set of failed hosts changes, daily, and on recovery.
         let fall = service.check.as_ref().map_or(1, |check| check.fall).to_string();
-        let told = [("alert", "notify.alert"), ("upalert", "notify.alert"), ("alertevery", "1d")];
+        let defaults =
+            [("alert", "notify.alert"), ("upalert", "notify.alert"), ("alertevery", "1d")];
         service.add_period(("notify", ""), table.at("notify"), report);
         let settings = &mut service.periods.last_mut()?.settings;
-        for (keyword, value) in told.into_iter().chain([("alertafter", fall.as_str())]) {
+        for (keyword, value) in defaults.into_iter().chain([("alertafter", fall.as_str())]) {
             settings.set(keywords::find(&[PERIOD], keyword)?, value, table.at, report);
         }
     }
@@ -170,8 +171,8 @@ fn settings(
             (ValueKind::Alerts, _) => values,
             (_, "mondir" | "alertdir") => vec![values.join(":")],
             (ValueKind::Command, _) if values.len() > 1 => {
-                let cure = "use mon's syntax: \"tcp.monitor -p 631\"";
-                report.error(table.at(key), format!("`{key}` must be a single string"), cure);
+                let fix = "use mon's syntax: \"tcp.monitor -p 631\"";
+                report.error(table.at(key), format!("`{key}` must be a single string"), fix);
                 Vec::new()
             }
             _ => vec![values.join(" ")],

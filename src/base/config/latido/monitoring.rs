@@ -58,9 +58,9 @@ pub(super) fn read(table: &TomlTable, usual: &Monitoring, report: &mut Diagnosti
             "restart" => monitoring.on_failure = OnFailure::Restart,
             "report" => monitoring.on_failure = OnFailure::Report,
             other => {
-                let cure = "\"restart\" (and move the group) or \"report\" (only notify)";
-                let cure = did_you_mean(other, &["restart", "report"], cure);
-                report.error(word.at, format!("on_failure cannot be \"{other}\""), cure);
+                let fix = "\"restart\" (and move the group) or \"report\" (only notify)";
+                let fix = did_you_mean(other, &["restart", "report"], fix);
+                report.error(word.at, format!("on_failure cannot be \"{other}\""), fix);
             }
         }
     }
@@ -69,9 +69,9 @@ pub(super) fn read(table: &TomlTable, usual: &Monitoring, report: &mut Diagnosti
             "report" => monitoring.stray = Stray::Report,
             "stop" => monitoring.stray = Stray::Stop,
             other => {
-                let cure = "\"report\" (show it in `latido status`) or \"stop\" (stop it)";
-                let cure = did_you_mean(other, &["report", "stop"], cure);
-                report.error(word.at, format!("stray cannot be \"{other}\""), cure);
+                let fix = "\"report\" (show it in `latido status`) or \"stop\" (stop it)";
+                let fix = did_you_mean(other, &["report", "stop"], fix);
+                report.error(word.at, format!("stray cannot be \"{other}\""), fix);
             }
         }
     }

@@ -29,9 +29,9 @@ pub(super) fn pin<'a>(
         part.is_empty() || part.contains(|c: char| c.is_whitespace() || c.is_control())
     };
     if odd(chip) || odd(line) {
-        let cure = "use \"gpiochip0:17\", a line name, or \"17\" on a Raspberry Pi; prefix `!` for \
+        let fix = "use \"gpiochip0:17\", a line name, or \"17\" on a Raspberry Pi; prefix `!` for \
              active low";
-        report.error(text.at, format!("`{}` is not a valid GPIO pin", text.value), cure);
+        report.error(text.at, format!("`{}` is not a valid GPIO pin", text.value), fix);
         return None;
     }
     Some(text.value)

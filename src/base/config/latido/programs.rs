@@ -11,8 +11,8 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<Progra
         table.only(keys_of("[[program]]"), report);
         let command = table.strings("command", report).unwrap_or_default();
         if !command.first().is_some_and(|program| program.value.starts_with('/')) {
-            let cure = "use an absolute path: `command = [\"/usr/local/bin/program\"]`";
-            report.error(table.at("command"), "`command` is missing or invalid", cure);
+            let fix = "use an absolute path: `command = [\"/usr/local/bin/program\"]`";
+            report.error(table.at("command"), "`command` is missing or invalid", fix);
             continue;
         }
         programs.push(Program {

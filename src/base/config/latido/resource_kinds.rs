@@ -35,8 +35,8 @@ pub(super) fn compose(table: &TomlTable, report: &mut Diagnostics) -> Option<Res
 pub(super) fn run(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let command = table.strings("run", report)?;
     let Some(program) = command.first() else {
-        let cure = "list the program and its arguments: `run = [\"/usr/sbin/vsftpd\"]`";
-        report.error(table.at("run"), "`run` is empty", cure);
+        let fix = "list the program and its arguments: `run = [\"/usr/sbin/vsftpd\"]`";
+        report.error(table.at("run"), "`run` is empty", fix);
         return None;
     };
     if !program.value.starts_with('/') {
@@ -59,12 +59,12 @@ pub(super) fn run(table: &TomlTable, report: &mut Diagnostics) -> Option<Resourc
 pub(super) fn mount(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let directory = table.string("mount", report).map(|path| full_path(path, report))?;
     if directory == std::path::Path::new("/") {
-        let cure = "use a dedicated directory, such as \"/srv/data\"";
-        report.error(table.at("mount"), "cannot mount over the root directory", cure);
+        let fix = "use a dedicated directory, such as \"/srv/data\"";
+        report.error(table.at("mount"), "cannot mount over the root directory", fix);
     }
     if !table.has("device") {
-        let cure = "add `device = \"/dev/…\"`: the device to mount";
-        report.error(table.at("mount"), "this mount has no device", cure);
+        let fix = "add `device = \"/dev/…\"`: the device to mount";
+        report.error(table.at("mount"), "this mount has no device", fix);
     }
     let text = |key, report: &mut Diagnostics| table.string(key, report).map(|it| it.value);
     Some(ResourceSpec::Mount(Mount {
@@ -109,8 +109,8 @@ pub(super) fn route(table: &TomlTable, report: &mut Diagnostics) -> Option<Resou
     let text = table.string("route", report)?;
     match parse_route(&text.value) {
         Ok(route) => Some(ResourceSpec::Route(route)),
-        Err((message, cure)) => {
-            report.error(text.at, message, cure);
+        Err((message, fix)) => {
+            report.error(text.at, message, fix);
             None
         }
     }
@@ -118,9 +118,9 @@ pub(super) fn route(table: &TomlTable, report: &mut Diagnostics) -> Option<Resou
 
 /// Parses the syntax of `ip route add`. The error is a message and a fix.
 pub fn parse_route(text: &str) -> Result<Route, (String, String)> {
-    const CURE: &str =
+    const FIX: &str =
         "for example \"default via 192.168.1.1 dev eth0\" or \"10.8.0.0/24 via 10.0.0.2\"";
-    let wrong = |message: String| (message, CURE.to_owned());
+    let wrong = |message: String| (message, FIX.to_owned());
     let mut words = text.split_whitespace();
     let drops = words
         .clone()
@@ -139,7 +139,7 @@ pub fn parse_route(text: &str) -> Result<Route, (String, String)> {
             let bits = match bits {
                 "" => whole,
                 bits => values::prefix(bits, address)
-                    .map_err(|cure| (format!("`/{bits}` is not a valid prefix length"), cure))?,
+                    .map_err(|fix| (format!("`/{bits}` is not a valid prefix length"), fix))?,
             };
             Some((address, bits))
         }
@@ -160,7 +160,7 @@ pub fn parse_route(text: &str) -> Result<Route, (String, String)> {
             "table" => route.table = Some(number()?),
             "dev" => {
                 values::interface(value)
-                    .map_err(|cure| (format!("`{value}` is not a valid interface"), cure))?;
+                    .map_err(|fix| (format!("`{value}` is not a valid interface"), fix))?;
                 route.dev = Some(value.to_owned());
             }
             other => return Err(wrong(format!("unknown route option `{other}`"))),
@@ -186,9 +186,9 @@ pub(super) fn ocf(
     let odd = |c: char| c == '/' || c == ':' || c.is_whitespace() || c.is_control();
     if [provider, agent].iter().any(|part| part.is_empty() || part.contains(odd)) {
         let message = format!("`{}` is not a valid OCF agent", title.value);
-        let cure = "use provider:name, such as \"heartbeat:Filesystem\"; `ls \
+        let fix = "use provider:name, such as \"heartbeat:Filesystem\"; `ls \
                     /usr/lib/ocf/resource.d/*` lists them";
-        report.error(title.at, message, cure);
+        report.error(title.at, message, fix);
         return None;
     }
     let mut params = texts(table, "params", report);
@@ -264,8 +264,8 @@ fn limits(table: &TomlTable, report: &mut Diagnostics) -> Vec<(String, u64)> {
             text => match text.replace('_', "").parse() {
                 Ok(limit) => limits.push((name.to_owned(), limit)),
                 Err(_) => {
-                    let cure = "use a number or \"unlimited\"";
-                    report.error(inner.at(name), format!("`{text}` is not a valid limit"), cure);
+                    let fix = "use a number or \"unlimited\"";
+                    report.error(inner.at(name), format!("`{text}` is not a valid limit"), fix);
                 }
             },
         }

@@ -64,8 +64,8 @@ pub(super) fn read(
             let Some(written) = table.duration(key, report) else { return usual };
             if written.value < least || written.value > most {
                 let (least, most) = (show(least), show(most));
-                let cure = format!("from {least} to {most}");
-                report.error(written.at, format!("`{key}` is out of range"), cure);
+                let fix = format!("from {least} to {most}");
+                report.error(written.at, format!("`{key}` is out of range"), fix);
             }
             written.value
         };
@@ -115,9 +115,9 @@ fn check_mounts(paths: &[PathBuf], groups: &[RawGroup], report: &mut Diagnostics
                 "[[sync]] copies {path}, but {mounted} is only mounted where its group runs: the \
                  copies on the other nodes are hidden when it is mounted there"
             );
-            let cure = "mount each node's own disk in /etc/fstab and remove this resource; a \
+            let fix = "mount each node's own disk in /etc/fstab and remove this resource; a \
                         shared or DRBD disk needs no [[sync]]";
-            report.warning(resource.at, message, cure);
+            report.warning(resource.at, message, fix);
         }
     }
 }
@@ -140,16 +140,16 @@ pub(super) fn group_of(
             return Some(0);
         }
         if !table.has("group") {
-            let cure = format!("add `group = \"…\"`: one of {}", names.join(", "));
-            report.error(table.at, format!("`group` is missing for this {title}"), cure);
+            let fix = format!("add `group = \"…\"`: one of {}", names.join(", "));
+            report.error(table.at, format!("`group` is missing for this {title}"), fix);
         }
         return None;
     };
     let found = names.iter().position(|name| *name == written.value);
     if found.is_none() {
         let others = format!("one of {}", names.join(", "));
-        let cure = did_you_mean(&written.value, &names, &others);
-        report.error(written.at, format!("unknown group \"{}\"", written.value), cure);
+        let fix = did_you_mean(&written.value, &names, &others);
+        report.error(written.at, format!("unknown group \"{}\"", written.value), fix);
     }
     found
 }

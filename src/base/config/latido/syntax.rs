@@ -33,16 +33,16 @@ pub(super) fn parse<'a>(
             }
             table_twice = table;
         }
-        if let Some((message, cure, last)) = list(text, start, span.start, fault.message()) {
-            report.error(At::span(file, span.start, span.end), format!("{NOT}{message}"), cure);
+        if let Some((message, fix, last)) = list(text, start, span.start, fault.message()) {
+            report.error(At::span(file, span.start, span.end), format!("{NOT}{message}"), fix);
             if last {
                 break;
             }
             continue;
         }
-        let (message, cure) = meant(line, fault.message())
+        let (message, fix) = meant(line, fault.message())
             .unwrap_or_else(|| (fault.message().to_owned(), SEE.to_owned()));
-        report.error(At::span(file, span.start, span.end), format!("{NOT}{message}"), cure);
+        report.error(At::span(file, span.start, span.end), format!("{NOT}{message}"), fix);
     }
     (faults.is_empty() && report.errors() == errors).then_some(document)
 }
@@ -56,32 +56,32 @@ fn list(text: &str, start: usize, at: usize, fault: &str) -> Option<(String, Str
     let line = text[start..].lines().next().unwrap_or("").trim_start();
     // A line that starts with a key or a table header indicates an unclosed list above it.
     let first = text[start..at].trim().is_empty();
-    let say = |message: &str, cure: &str, last| Some((message.into(), cure.into(), last));
+    let say = |message: &str, fix: &str, last| Some((message.into(), fix.into(), last));
     let key = line.split_once('=').is_some_and(|(key, _)| !key.contains(['"', '{', ',', '[']));
     let apart = fault.starts_with("missing comma between array");
     if fault.starts_with("unclosed array,") || apart && first && (key || line.starts_with('[')) {
         return say("a list opened above is not closed", "close it with `]`", true);
     }
     if apart {
-        let cure = match text[at..].chars().next() {
+        let fix = match text[at..].chars().next() {
             Some(';') => "write `,` instead of `;`",
             _ => "add `,` after the previous item",
         };
-        return say("list items must be separated by commas", cure, false);
+        return say("list items must be separated by commas", fix, false);
     }
     if fault.starts_with("missing assignment between key-value") {
         return say("`=` is missing between key and value", "use `=`, not `:`", false);
     }
     if fault.starts_with("missing key for inline table") {
-        let cure = "use `[` and `]` for a list; `{` and `}` enclose key-value pairs";
-        return say("expected a key", cure, true);
+        let fix = "use `[` and `]` for a list; `{` and `}` enclose key-value pairs";
+        return say("expected a key", fix, true);
     }
     None
 }
 
 /// Diagnoses a line: the message and a suggested correction.
 fn meant(line: &str, fault: &str) -> Option<(String, String)> {
-    let say = |message: &str, cure: String| Some((message.to_owned(), cure));
+    let say = |message: &str, fix: String| Some((message.to_owned(), fix));
     let line = line.trim();
     if line.starts_with("//") || line.starts_with(';') || line.starts_with("--") {
         let comment = line.trim_start_matches(['/', ';', '-', ' ']);
@@ -166,16 +166,16 @@ fn duplicate(line: &str) -> Option<(String, String)> {
     let line = code(line);
     if let Some(rest) = line.strip_prefix('[') {
         let name = rest.trim_matches(['[', ']', ' ']);
-        let cure = if ["link", "group", "witness", "fence"].contains(&name) {
+        let fix = if ["link", "group", "witness", "fence"].contains(&name) {
             format!("to define several, write `[[{name}]]` with double brackets for each")
         } else {
             format!("put all its keys under one `[{name}]`")
         };
-        return Some((format!("`[{name}]` appears twice"), cure));
+        return Some((format!("`[{name}]` appears twice"), fix));
     }
     let key = line.split_once('=')?.0.trim();
-    let cure = "remove one of the two lines, or add a missing `[[…]]` above this one";
-    Some((format!("`{key}` appears twice"), cure.to_owned()))
+    let fix = "remove one of the two lines, or add a missing `[[…]]` above this one";
+    Some((format!("`{key}` appears twice"), fix.to_owned()))
 }
 
 #[cfg(test)]
@@ -183,19 +183,19 @@ mod tests {
     use super::*;
 
     #[track_caller]
-    fn check(line: &str, message: &str, cure: &str) {
+    fn check(line: &str, message: &str, fix: &str) {
         let mut report = Diagnostics::default();
         let file = report.file(std::path::Path::new("latido.toml"), line);
         assert!(parse(line, file, &mut report).is_none(), "{line}");
         let found = report.finish();
         assert!(found[0].message.contains(message), "{line}: {:?}", found[0]);
-        assert!(found[0].cure.contains(cure), "{line}: {:?}", found[0]);
+        assert!(found[0].fix.contains(fix), "{line}: {:?}", found[0]);
         assert_eq!(found.len(), 1, "{line}: {found:?}");
     }
 
     #[test]
     fn what_was_meant() {
-        for (line, message, cure) in [
+        for (line, message, fix) in [
             ("interface = eth0", "quotes", "`interface = \"eth0\"`"),
             ("dead = 1s # short", "quotes", "`dead = \"1s\"`"),
             ("address = 10.0.0.1/24", "quotes", "`address = \"10.0.0.1/24\"`"),
@@ -221,7 +221,7 @@ mod tests {
             ("a = { b: 1 }", "`=` is missing", "not `:`"),
             ("a = {\n{ b = 1 },\n}", "expected a key", "`[`"),
         ] {
-            check(line, message, cure);
+            check(line, message, fix);
         }
     }
 }

@@ -273,7 +273,7 @@ impl<'a> TomlTable<'a> {
                 continue;
             }
             let elsewhere = KEYS.iter().find(|(_, keys)| keys.contains(&word));
-            let cure = match (suggest(word, known.iter().copied()), elsewhere) {
+            let fix = match (suggest(word, known.iter().copied()), elsewhere) {
                 (Some(meant), _) => format!("did you mean `{meant}`?"),
                 (None, Some((table, _))) => format!("it belongs in {table}"),
                 (None, None) if TOP.contains(&word) => {
@@ -282,7 +282,7 @@ impl<'a> TomlTable<'a> {
                 (None, None) => format!("valid keys: {}", known.join(", ")),
             };
             let message = format!("unknown key `{word}` in {}", self.name);
-            report.error(at_of(self.file, key), message, cure);
+            report.error(at_of(self.file, key), message, fix);
         }
     }
 
@@ -327,8 +327,8 @@ impl<'a> TomlTable<'a> {
         };
         match values::duration(&text, false) {
             Ok(span) => Some(Located::new(span, value.at)),
-            Err(cure) => {
-                report.error(value.at, format!("`{key} = {text}` is not a valid duration"), cure);
+            Err(fix) => {
+                report.error(value.at, format!("`{key} = {text}` is not a valid duration"), fix);
                 None
             }
         }

@@ -51,8 +51,8 @@ fn nodes(table: &TomlTable, all: &[Located<String>], report: &mut Diagnostics) -
     names
 }
 
-fn is_aimed_at(question: &CheckKind, resources: &[RawResource]) -> bool {
-    let target = question.host().and_then(|host| host.trim_matches(['[', ']']).parse().ok());
+fn is_aimed_at(kind: &CheckKind, resources: &[RawResource]) -> bool {
+    let target = kind.host().and_then(|host| host.trim_matches(['[', ']']).parse().ok());
     resources
         .iter()
         .any(|it| matches!(&it.kind, ResourceSpec::Address(it) if Some(it.address) == target))
@@ -83,7 +83,7 @@ pub(super) fn tracks(
         }
         let [required, invert] =
             ["required", "invert"].map(|key| table.boolean(key, report) == Some(true));
-        if is_aimed_at(&check.question, resources) {
+        if is_aimed_at(&check.kind, resources) {
             let message = "this check reaches the group's owner, not the node that runs it";
             let fix = "use 127.0.0.1 or the node's own address instead of the floating address";
             report.error(table.at, message, fix);

@@ -24,14 +24,14 @@ pub(super) fn read(
         let Some(uplink) = read_one(&table, groups, report) else { continue };
         let known: Vec<&str> = nodes.iter().map(|node| node.value.as_str()).collect();
         for node in uplink.nodes.iter().filter(|node| !known.contains(&node.as_str())) {
-            let cure = did_you_mean(node, &known, &format!("the nodes are {}", known.join(", ")));
-            report.error(table.at("nodes"), format!("unknown node {node}"), cure);
+            let fix = did_you_mean(node, &known, &format!("the nodes are {}", known.join(", ")));
+            report.error(table.at("nodes"), format!("unknown node {node}"), fix);
         }
         let twice = |other: &Uplink| uplink.address.is_some() && other.address == uplink.address;
         if let Some(other) = all.iter().find(|other| twice(other)) {
             let message = format!("{} and {} have the same address", other.name, uplink.name);
-            let cure = "give each uplink an address in its own router's network";
-            report.error(table.at("address"), message, cure);
+            let fix = "give each uplink an address in its own router's network";
+            report.error(table.at("address"), message, fix);
         }
         if all.iter().any(|other| other.name == uplink.name) {
             let message = format!("duplicate uplink name {}", uplink.name);
@@ -47,8 +47,8 @@ pub(super) fn read(
                 "{} and {} use the same router on {}",
                 other.name, uplink.name, uplink.interface
             );
-            let cure = "correct `interface` if it is wrong; otherwise set `gateway` for each";
-            report.error(table.at, message, cure);
+            let fix = "correct `interface` if it is wrong; otherwise set `gateway` for each";
+            report.error(table.at, message, fix);
         }
         if all.len() == UPLINKS_MAX {
             let message = format!("more than {UPLINKS_MAX} uplinks");
@@ -81,8 +81,8 @@ fn read_one(
     if name.value.is_empty() || name.value.len() > 64 || name.value.contains(odd) {
         report.error(name.at, "invalid uplink name", "use 1 to 64 bytes, no spaces");
     }
-    if let Err(cure) = values::interface(&interface.value) {
-        report.error(interface.at, format!("`{}` is not a valid interface", interface.value), cure);
+    if let Err(fix) = values::interface(&interface.value) {
+        report.error(interface.at, format!("`{}` is not a valid interface", interface.value), fix);
     }
     let mut uplink = Uplink::new(name.value, interface.value);
     uplink.gateway = table.string("gateway", report).and_then(|text| ipv4(&text, ROUTER, report));
@@ -133,8 +133,8 @@ fn read_one(
             join(&mut groups[group], address, &uplink.interface, table);
         }
     } else if table.has("group") {
-        let cure = "add `address = \"192.168.1.10/24\"`, or remove `group`";
-        report.error(table.at("group"), "this uplink has `group` but no `address`", cure);
+        let fix = "add `address = \"192.168.1.10/24\"`, or remove `group`";
+        report.error(table.at("group"), "this uplink has `group` but no `address`", fix);
     }
     Some(uplink)
 }
@@ -150,8 +150,8 @@ fn read_times(table: &TomlTable, uplink: &mut Uplink, report: &mut Diagnostics) 
         let Some(span) = table.duration(key, report) else { continue };
         if span.value < least || span.value > most {
             let show = crate::format_duration;
-            let cure = format!("from {} to {}", show(least), show(most));
-            report.error(span.at, format!("`{key}` is out of range"), cure);
+            let fix = format!("from {} to {}", show(least), show(most));
+            report.error(span.at, format!("`{key}` is out of range"), fix);
         }
         *place = span.value;
     }
@@ -165,11 +165,11 @@ const ROUTER: &str = "for example \"192.168.1.1\"; use `gateway6` for an IPv6 ro
 const BEYOND: &str =
     "for example \"1.1.1.1\"; resolving a name would depend on the uplink being checked";
 
-fn ipv4(text: &Located<String>, cure: &str, report: &mut Diagnostics) -> Option<Ipv4Addr> {
+fn ipv4(text: &Located<String>, fix: &str, report: &mut Diagnostics) -> Option<Ipv4Addr> {
     let address = text.value.trim().parse().ok();
     if address.is_none() {
         let message = format!("`{}` is not a valid IPv4 address", text.value);
-        report.error(text.at, message, cure);
+        report.error(text.at, message, fix);
     }
     address
 }
@@ -189,8 +189,8 @@ fn read_address(text: &Located<String>, report: &mut Diagnostics) -> Option<(Ipv
     let address = ipv4(&Located::new(address.to_owned(), text.at), ROUTER, report)?;
     match values::prefix(bits, address.into()) {
         Ok(bits) => Some((address, bits)),
-        Err(cure) => {
-            report.error(text.at, format!("`{}` is not a valid address", text.value), cure);
+        Err(fix) => {
+            report.error(text.at, format!("`{}` is not a valid address", text.value), fix);
             None
         }
     }
@@ -229,14 +229,14 @@ fn join(group: &mut RawGroup, (address, bits): (Ipv4Addr, u8), interface: &str, 
 fn read_page(table: &TomlTable, uplink: &mut Uplink, report: &mut Diagnostics) {
     uplink.http = table.string("http", report).map(|page| {
         if !page.value.starts_with("http://") {
-            let cure = "for example \"http://detectportal.firefox.com/success.txt\"";
-            report.error(page.at, format!("`{}` is not an http:// URL", page.value), cure);
+            let fix = "for example \"http://detectportal.firefox.com/success.txt\"";
+            report.error(page.at, format!("`{}` is not an http:// URL", page.value), fix);
         }
         page.value
     });
     uplink.http_contains = table.string("http_contains", report).map(|part| part.value);
     if uplink.http.is_none() && uplink.http_contains.is_some() {
-        let cure = "add `http = \"http://…\"`: the page with this text";
-        report.error(table.at("http_contains"), "`http_contains` requires `http`", cure);
+        let fix = "add `http = \"http://…\"`: the page with this text";
+        report.error(table.at("http_contains"), "`http_contains` requires `http`", fix);
     }
 }

@@ -24,20 +24,20 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Raw
         ("enable", watchdog.gpio.is_some()),
     ] {
         if table.has(key) && !allowed {
-            let (message, cure) = match key {
+            let (message, fix) = match key {
                 "enable" => (
                     "`enable` requires a GPIO watchdog".to_owned(),
                     "set `gpio` to the chip's pin, or remove `enable`",
                 ),
                 _ => (format!("`{key}` does not apply to a GPIO watchdog"), "remove it"),
             };
-            report.error(table.at(key), message, cure);
+            report.error(table.at(key), message, fix);
         }
     }
     if watchdog.gpio.is_some() && !table.has("timeout") {
         let message = "`timeout` is required: it cannot be read from a GPIO watchdog";
-        let cure = "add `timeout`: the maximum in the chip's data sheet";
-        report.error(table.at, message, cure);
+        let fix = "add `timeout`: the maximum in the chip's data sheet";
+        report.error(table.at, message, fix);
     }
     if let Some(timeout) = table.duration("timeout", report) {
         watchdog.timeout = timeout.value;

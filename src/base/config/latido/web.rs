@@ -45,8 +45,8 @@ fn page(document: &TomlTable, report: &mut Diagnostics) -> Option<Page> {
         (Some(certificate), Some(key)) => Some(Tls::Given { certificate, key }),
         (None, None) => (table.boolean("tls", report) == Some(true)).then_some(Tls::Own),
         _ => {
-            let cure = "set both: `certificate = \"/etc/ssl/page.pem\"` and `key = …`";
-            report.error(table.at, "`certificate` and `key` must be set together", cure);
+            let fix = "set both: `certificate = \"/etc/ssl/page.pem\"` and `key = …`";
+            report.error(table.at, "`certificate` and `key` must be set together", fix);
             None
         }
     };
@@ -122,8 +122,8 @@ fn notify(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> 
     let found: Vec<&(&str, &[&str])> = WAYS.iter().filter(|(key, _)| table.has(key)).collect();
     let [(key, own)] = found[..] else {
         let all = WAYS.map(|(key, _)| format!("`{key} = …`")).join(", ");
-        let cure = format!("write one of {all}; use one [[notify]] per method");
-        report.error(table.at, "[[notify]] needs exactly one notification method", cure);
+        let fix = format!("write one of {all}; use one [[notify]] per method");
+        report.error(table.at, "[[notify]] needs exactly one notification method", fix);
         return None;
     };
     let others = WAYS.iter().flat_map(|(_, keys)| *keys);
@@ -153,8 +153,8 @@ fn notify(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> 
     let events = table.strings("events", report);
     for event in events.iter().flatten().filter(|one| !EVENTS.contains(&one.value.as_str())) {
         let others = format!("one of {}", EVENTS.join(", "));
-        let cure = did_you_mean(&event.value, &EVENTS, &others);
-        report.error(event.at, format!("unknown event \"{}\"", event.value), cure);
+        let fix = did_you_mean(&event.value, &EVENTS, &others);
+        report.error(event.at, format!("unknown event \"{}\"", event.value), fix);
     }
     let groups = groups(table, document, report);
     Some(Notify {
@@ -178,8 +178,8 @@ fn groups(
     let names = group_names(document);
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     for group in wanted.iter().filter(|group| !names.contains(&group.value.as_str())) {
-        let cure = did_you_mean(&group.value, &names, "use the name of a [[group]]");
-        report.warning(group.at, format!("unknown group \"{}\"", group.value), cure);
+        let fix = did_you_mean(&group.value, &names, "use the name of a [[group]]");
+        report.warning(group.at, format!("unknown group \"{}\"", group.value), fix);
     }
     Some(wanted)
 }
@@ -204,8 +204,8 @@ pub(super) fn word<'a>(
     let found = words.iter().find(|word| **word == written.value);
     if found.is_none() {
         let others = format!("one of {}", words.join(", "));
-        let cure = did_you_mean(&written.value, words, &others);
-        report.error(written.at, format!("`{key}` cannot be \"{}\"", written.value), cure);
+        let fix = did_you_mean(&written.value, words, &others);
+        report.error(written.at, format!("`{key}` cannot be \"{}\"", written.value), fix);
     }
     found.copied()
 }
@@ -239,8 +239,8 @@ pub(super) fn login(table: &TomlTable, report: &mut Diagnostics) -> Option<Login
         }
         (None, None) => None,
         _ => {
-            let cure = "set both; only root should be able to read the password file";
-            report.error(table.at, "`user` and `password_file` must be set together", cure);
+            let fix = "set both; only root should be able to read the password file";
+            report.error(table.at, "`user` and `password_file` must be set together", fix);
             None
         }
     }
@@ -262,9 +262,9 @@ fn mail(table: &TomlTable, report: &mut Diagnostics) -> Option<Mail> {
     let server = table.string("server", report);
     let own = server.is_none();
     for key in ["security", "user", "ca"].into_iter().filter(|key| own && table.has(key)) {
-        let cure = "add `server = \"smtp.example.org\"`, or remove this key: the local `sendmail` \
+        let fix = "add `server = \"smtp.example.org\"`, or remove this key: the local `sendmail` \
                     does not need it";
-        report.error(table.at(key), format!("`{key}` requires a mail server"), cure);
+        report.error(table.at(key), format!("`{key}` requires a mail server"), fix);
     }
     server.iter().for_each(|server| warn_unless_host(&server.value, "server", table, report));
     // Port 465 uses implicit TLS (RFC 8314, 3.3).
@@ -351,8 +351,8 @@ fn mqtt(table: &TomlTable, report: &mut Diagnostics) -> Option<Mqtt> {
 fn command(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<String>> {
     let words = table.strings("exec", report)?;
     if !words.first().is_some_and(|program| program.value.starts_with('/')) {
-        let cure = "for example `exec = [\"/usr/local/bin/notify\"]`";
-        report.error(table.at("exec"), "the absolute path of a program is required", cure);
+        let fix = "for example `exec = [\"/usr/local/bin/notify\"]`";
+        report.error(table.at("exec"), "the absolute path of a program is required", fix);
     }
     Some(words.into_iter().map(|word| word.value).collect())
 }

@@ -63,8 +63,8 @@ pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> Option<Webhoo
     {
         let own = "or a custom template with {title}, {text}, {level}, {cluster}, {node}";
         let others = format!("one of {}, {own}", TEMPLATES.join(", "));
-        let cure = did_you_mean(&template.value, &TEMPLATES, &others);
-        report.error(template.at, format!("unknown template \"{}\"", template.value), cure);
+        let fix = did_you_mean(&template.value, &TEMPLATES, &others);
+        report.error(template.at, format!("unknown template \"{}\"", template.value), fix);
     }
     let template = template.map_or_else(|| usual_template(&url).to_owned(), |it| it.value);
     let headers = resource_kinds::texts(table, "headers", report);
@@ -84,8 +84,8 @@ fn check_placeholders(hook: &Webhook, table: &TomlTable, report: &mut Diagnostic
         for word in placeholders(text).filter(|word| !PLACEHOLDERS.contains(word)) {
             let others =
                 format!("it is sent literally; valid placeholders: {}", PLACEHOLDERS.join(", "));
-            let cure = did_you_mean(word, &PLACEHOLDERS, &others);
-            report.warning(table.at(key), format!("unknown placeholder `{{{word}}}`"), cure);
+            let fix = did_you_mean(word, &PLACEHOLDERS, &others);
+            report.warning(table.at(key), format!("unknown placeholder `{{{word}}}`"), fix);
         }
     }
 }
@@ -100,8 +100,8 @@ fn check_credentials(hook: &Webhook, table: &TomlTable, report: &mut Diagnostics
     let (parts, token_header) = (UrlParts::of(&hook.url), hook.token_header());
     let is_used = hook.places_secret() || hook.template.contains("{secret}");
     if is_used && hook.secret.is_none() {
-        let cure = "add `secret_file = \"/etc/latido/…\"`: a file that only root can read";
-        report.error(table.at, "`{secret}` requires `secret_file`", cure);
+        let fix = "add `secret_file = \"/etc/latido/…\"`: a file that only root can read";
+        report.error(table.at, "`{secret}` requires `secret_file`", fix);
     } else if hook.secret.is_some() && !is_used && token_header.is_none() {
         let fix = "use `{secret}` in `webhook`, `headers` or `template`";
         report.warning(table.at("secret_file"), "the secret in `secret_file` is not sent", fix);

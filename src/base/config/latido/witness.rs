@@ -45,8 +45,8 @@ pub fn is_witness_file(path: &Path) -> bool {
 
 /// Reads the file; reports an error and returns `None` if it cannot be read or parsed.
 pub(crate) fn read(path: &Path, report: &mut Diagnostics) -> Option<RawWitness> {
-    let cure = "see docs/witness.md for the format";
-    let (file, text) = files::text_up_to(report, path, FILE_MAX, Syntax::Toml, cure)?;
+    let fix = "see docs/witness.md for the format";
+    let (file, text) = files::text_up_to(report, path, FILE_MAX, Syntax::Toml, fix)?;
     // Paths are relative to this file, not to the working directory.
     let base = path.parent().unwrap_or(Path::new(""));
     let document = syntax::parse(&text, file, report)?;
@@ -56,12 +56,12 @@ pub(crate) fn read(path: &Path, report: &mut Diagnostics) -> Option<RawWitness> 
     let mut clusters = Vec::new();
     for table in document.tables("cluster", "[[cluster]]", report) {
         table.only(&["name", "keys"], report);
-        for (key, cure) in [
+        for (key, fix) in [
             ("name", "add `name = \"…\"`, matching [cluster] on the nodes"),
             ("keys", "add `keys = \"/etc/latido/keys\"`, a copy of the nodes' file"),
         ] {
             if !table.has(key) {
-                report.error(table.at, format!("this cluster has no `{key}`"), cure);
+                report.error(table.at, format!("this cluster has no `{key}`"), fix);
             }
         }
         let (name, keys) = (table.string("name", report), table.string("keys", report));
@@ -101,10 +101,10 @@ fn etcd(table: &TomlTable, report: &mut Diagnostics) -> EtcdConfig {
     let seat = table.string("seat", report);
     match seat.as_ref().map(|seat| values::node_name(&seat.value)) {
         Some(Ok(())) => {}
-        Some(Err(cure)) => report.error(table.at("seat"), "invalid name for a seat", cure),
+        Some(Err(fix)) => report.error(table.at("seat"), "invalid name for a seat", fix),
         None => {
-            let cure = "add `seat = \"shops\"`, with the same name on every candidate";
-            report.error(table.at, "[etcd] has no `seat`", cure);
+            let fix = "add `seat = \"shops\"`, with the same name on every candidate";
+            report.error(table.at, "[etcd] has no `seat`", fix);
         }
     }
     let mut login = web::login(table, report);
@@ -129,10 +129,10 @@ fn etcd(table: &TomlTable, report: &mut Diagnostics) -> EtcdConfig {
 }
 
 fn endpoints(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
-    let cure = "list etcd's client URLs: `endpoints = [\"https://etcd1.example.org:2379\"]`";
+    let fix = "list etcd's client URLs: `endpoints = [\"https://etcd1.example.org:2379\"]`";
     let written = table.strings("endpoints", report).unwrap_or_default();
     if written.is_empty() {
-        report.error(table.at("endpoints"), "[etcd] has no `endpoints`", cure);
+        report.error(table.at("endpoints"), "[etcd] has no `endpoints`", fix);
     }
     let mut endpoints = Vec::new();
     for written in written {
@@ -140,7 +140,7 @@ fn endpoints(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
         let url = UrlParts::of(text);
         let is_plain = text == format!("{}://{}", url.scheme, url.server) && !text.contains(' ');
         if !matches!(url.scheme, "http" | "https") || url.host_and_port().is_none() || !is_plain {
-            report.error(written.at, "an endpoint must have the form https://HOST:PORT", cure);
+            report.error(written.at, "an endpoint must have the form https://HOST:PORT", fix);
         } else if url.scheme == "http" {
             let message = "without TLS, others on the network can read the password and give the \
                            seat to two candidates";

@@ -87,9 +87,9 @@ impl Auth {
                 ([host, user, password], _) if traps => {
                     if *user != "*" && !clear {
                         let message = "traps with this password are accepted only if encrypted";
-                        let cure = "send them with `latido trap send --password-file`; mon's own \
+                        let fix = "send them with `latido trap send --password-file`; mon's own \
                              senders need `clear_passwords = true` in [monitor]";
-                        report.warning(at, message, cure);
+                        report.warning(at, message, fix);
                     }
                     for_one_host.extend((*host != "*").then_some(at));
                     self.traps.push([host, user, password].map(|word| (*word).to_owned()));
@@ -137,12 +137,12 @@ fn doubt_rule(command: &str, users: &str, at: At, report: &mut Diagnostics) {
         // Show only plain words: a misplaced trap rule contains a password.
         let is_word = command.chars().all(|c| c.is_ascii_alphabetic());
         let shown = if is_word { format!(" `{command}`") } else { String::new() };
-        let cure = did_you_mean(command, &GUARDED, "remove the line");
-        report.warning(at, format!("this rule has no effect: unknown command{shown}"), cure);
+        let fix = did_you_mean(command, &GUARDED, "remove the line");
+        report.warning(at, format!("this rule has no effect: unknown command{shown}"), fix);
     } else if users.any(|user| user.contains(char::is_whitespace) || user == "!all") {
-        let cure = "separate users with commas and put comments on their own lines; `!AUTH_ANY` \
+        let fix = "separate users with commas and put comments on their own lines; `!AUTH_ANY` \
                     denies all";
-        report.warning(at, format!("invalid user name in the rule for `{command}`"), cure);
+        report.warning(at, format!("invalid user name in the rule for `{command}`"), fix);
     }
 }
 

@@ -12,10 +12,10 @@ const LEVELS: [&[&str]; 6] = [&["or", "xor"], &["and"], &["||"], &["&&"], &["|",
 /// The lowest precedence level that is part of the operand of Perl's `not`.
 const NOT_LEVEL: usize = 2;
 
-/// Evaluates an expression, treating an invalid one as true. `is_well` is called with a watch name
-/// and a service name. `SELF` is passed unchanged.
-pub fn holds(expression: &str, is_well: &mut dyn FnMut((&str, &str)) -> bool) -> bool {
-    evaluate(expression, is_well).unwrap_or(true)
+/// Evaluates an expression, treating an invalid one as true. `is_healthy` is called with a watch
+/// name and a service name. `SELF` is passed unchanged.
+pub fn holds(expression: &str, is_healthy: &mut dyn FnMut((&str, &str)) -> bool) -> bool {
+    evaluate(expression, is_healthy).unwrap_or(true)
 }
 
 /// Returns the (watch, service) pairs that `expression` refers to.
@@ -31,10 +31,10 @@ pub(super) fn lacks_operator(expression: &str) -> bool {
 /// Evaluates an expression. The error is a hint on how to fix it.
 pub(super) fn evaluate(
     expression: &str,
-    is_well: &mut dyn FnMut((&str, &str)) -> bool,
+    is_healthy: &mut dyn FnMut((&str, &str)) -> bool,
 ) -> Result<bool, String> {
     let tokens = tokens(expression);
-    let mut reader = DependParser { rest: &tokens, is_well };
+    let mut reader = DependParser { rest: &tokens, is_healthy };
     let value = reader.level(0, 0).filter(|_| reader.rest.is_empty());
     value.ok_or_else(|| SAMPLE.to_owned())
 }
@@ -59,7 +59,7 @@ fn tokens(text: &str) -> Vec<&str> {
 
 struct DependParser<'a> {
     rest: &'a [&'a str],
-    is_well: &'a mut dyn FnMut((&str, &str)) -> bool,
+    is_healthy: &'a mut dyn FnMut((&str, &str)) -> bool,
 }
 
 impl<'a> DependParser<'a> {
@@ -95,7 +95,7 @@ impl<'a> DependParser<'a> {
             "(" => self.level(0, depth + 1).filter(|_| self.take() == Some(")")),
             "0" => Some(false),
             "1" => Some(true),
-            token => name(token).map(|name| (self.is_well)(name)),
+            token => name(token).map(|name| (self.is_healthy)(name)),
         }
     }
 }

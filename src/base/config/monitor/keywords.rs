@@ -173,12 +173,12 @@ impl MonSettings {
             report.warning(at, format!("`{keyword}` has no effect: {why}"), "remove it");
             return false;
         }
-        if let Err(cure) = judge(kind, value) {
-            report.error(at, format!("invalid value `{value}` for `{keyword}`"), cure);
+        if let Err(fix) = judge(kind, value) {
+            report.error(at, format!("invalid value `{value}` for `{keyword}`"), fix);
             return false;
         }
-        if let Some((message, cure)) = unheeded(keyword, value) {
-            report.warning(at, message, cure);
+        if let Some((message, fix)) = unheeded(keyword, value) {
+            report.warning(at, message, fix);
         }
         let value = match kind {
             Flag => (flag(value) == Some(true)).to_string(),
@@ -217,7 +217,7 @@ fn unheeded(keyword: &str, value: &str) -> Option<(String, &'static str)> {
 /// Validates a value; the error is a hint on how to fix it.
 pub(crate) fn judge(kind: ValueKind, value: &str) -> Result<(), String> {
     let is_command = |line: &str| words(line).is_some_and(|words| !words.is_empty());
-    let (valid, cure) = match kind {
+    let (valid, fix) = match kind {
         _ if value.contains(|c: char| c.is_control() && c != '\t') => (false, "write one line"),
         Text | Answered(_) => (true, ""),
         Count => (value.parse::<u32>().is_ok(), "write a whole number"),
@@ -230,23 +230,22 @@ pub(crate) fn judge(kind: ValueKind, value: &str) -> Result<(), String> {
         Command => (is_command(value), "give a program, and close all quotes"),
         Alerts => {
             let command = alert(value).1;
-            let cure = "such as `mail.alert root` or `exit=2-3 mail.alert root`; close every quote";
-            (is_command(command) && !command.starts_with("exit="), cure)
+            let fix = "such as `mail.alert root` or `exit=2-3 mail.alert root`; close every quote";
+            (is_command(command) && !command.starts_with("exit="), fix)
         }
         ValueKind::Exits => (range(value).is_some(), "an exit code, or a range of them: 2 or 2-5"),
         ValueKind::AlertEvery => {
-            let cure =
-                "a time such as 1h, then optionally observe_detail, ignore_summary or strict";
-            (alert_every(value).is_some(), cure)
+            let fix = "a time such as 1h, then optionally observe_detail, ignore_summary or strict";
+            (alert_every(value).is_some(), fix)
         }
         ValueKind::AlertAfter => {
-            let cure = "failures in a row (3), a time (10m), or failures within a time (3 30m)";
-            (alert_after(value).is_some(), cure)
+            let fix = "failures in a row (3), a time (10m), or failures within a time (3 30m)";
+            (alert_after(value).is_some(), fix)
         }
         OneOf(all) if all.contains(&value) => (true, ""),
         OneOf(all) => return Err(format!("one of {}", all.join(", "))),
     };
-    if valid { Ok(()) } else { Err(cure.to_owned()) }
+    if valid { Ok(()) } else { Err(fix.to_owned()) }
 }
 
 /// Parses a mon duration such as `90s` or `1.5h`. The minimum is one second.

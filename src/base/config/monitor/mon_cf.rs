@@ -48,10 +48,10 @@ pub fn complete_plan(
         said.push(doubt.message.clone());
         let (watch, service) = (doubt.watch, doubt.service);
         match places.get(&format!("{watch} {service} {}", doubt.value)) {
-            Some(at) => report.warning(*at, doubt.message, doubt.cure),
+            Some(at) => report.warning(*at, doubt.message, doubt.fix),
             None => {
                 let message = format!("{watch}/{service}: {}", doubt.message);
-                elsewhere.push(Diagnostic::whole(Severity::Warning, source, &message, &doubt.cure));
+                elsewhere.push(Diagnostic::whole(Severity::Warning, source, &message, &doubt.fix));
             }
         }
     }
@@ -144,9 +144,9 @@ impl MonCfParser {
         let has_services = self.plan.watches[self.own..].iter().any(|it| !it.services.is_empty());
         if self.has_strays && !has_services {
             // Report an error: treating the file as empty would remove all watches on reload.
-            let cure = "is this a mon.cf? Each `service` must follow its `watch`, with no empty \
+            let fix = "is this a mon.cf? Each `service` must follow its `watch`, with no empty \
                         line between them";
-            self.report.error(At::file(file), "no valid service found", cure);
+            self.report.error(At::file(file), "no valid service found", fix);
         } else if self.plan.services().next().is_none() {
             self.report.warning(At::file(file), "no services are defined", "add a `watch`");
         }
@@ -193,8 +193,8 @@ impl MonCfParser {
             }
             (_, Block::None, _) => {
                 let message = "everything from here to the next empty line is ignored, as in mon";
-                let cure = "an empty line ends a watch: remove the one above, or put `#` on it";
-                self.report.warning(at, message, cure);
+                let fix = "an empty line ends a watch: remove the one above, or put `#` on it";
+                self.report.warning(at, message, fix);
                 (self.block, self.has_strays) = (Block::Refused, true);
             }
             (_, Block::Refused, _) => {}
@@ -204,8 +204,8 @@ impl MonCfParser {
     fn global(&mut self, (name, value): (&str, &str), at: At) {
         let inherited = keywords::find(&[INHERITED], name);
         let Some(keyword) = inherited.or(keywords::find(&[GLOBAL], name)) else {
-            let cure = did_you_mean(name, &keywords::names(&[GLOBAL, INHERITED]), "remove it");
-            return self.report.error(at, format!("unknown variable `{name}`"), cure);
+            let fix = did_you_mean(name, &keywords::names(&[GLOBAL, INHERITED]), "remove it");
+            return self.report.error(at, format!("unknown variable `{name}`"), fix);
         };
         let value = self.without_comment(keyword.1, value, at);
         let settings = if inherited.is_some() { &mut self.inherited } else { &mut self.globals };
@@ -309,8 +309,8 @@ impl MonCfParser {
         }
         let Some(keyword) = keyword else {
             let known = [keywords::names(&[SERVICE, INHERITED, PERIOD]), vec!["service", "period"]];
-            let cure = did_you_mean(word, &known.concat(), "remove the line");
-            return self.report.error(at, format!("unknown keyword `{word}`"), cure);
+            let fix = did_you_mean(word, &known.concat(), "remove the line");
+            return self.report.error(at, format!("unknown keyword `{word}`"), fix);
         };
         let period = keywords::find(&[PERIOD], word).map(|_| service.periods.len());
         let owner = format!("{watch} {} {period:?}", service.name);
@@ -386,14 +386,14 @@ impl Service {
         at: At,
         report: &mut Diagnostics,
     ) {
-        if let Err(cure) = keywords::judge(ValueKind::Period, when) {
-            report.error(at, format!("invalid period `{when}`"), cure);
+        if let Err(fix) = keywords::judge(ValueKind::Period, when) {
+            report.error(at, format!("invalid period `{when}`"), fix);
             when = "";
         }
         let mut name = name.to_owned();
         if self.periods.iter().any(|known| known.name == name) {
-            let cure = "give each its own label: `period day: hr {8-19}`, or `name = \"day\"`";
-            report.error(at, "duplicate period in this service", cure);
+            let fix = "give each its own label: `period day: hr {8-19}`, or `name = \"day\"`";
+            report.error(at, "duplicate period in this service", fix);
         }
         while self.periods.iter().any(|known| known.name == name) {
             name.push('+');

@@ -38,7 +38,7 @@ pub(super) struct MonWarning<'a> {
     /// The value that the warning refers to.
     pub(super) value: &'a str,
     pub(super) message: String,
-    pub(super) cure: String,
+    pub(super) fix: String,
 }
 
 impl MonPlan {
@@ -126,9 +126,9 @@ impl MonPlan {
     pub(super) fn doubts(&self, groups: Option<&[String]>) -> Vec<MonWarning<'_>> {
         let mut all = Vec::new();
         for (watch, service) in self.services() {
-            let mut doubt = |value, message, cure: &str| {
-                let (watch, service, cure) = (&*watch.name, &*service.name, cure.to_owned());
-                all.push(MonWarning { watch, service, value, message, cure });
+            let mut doubt = |value, message, fix: &str| {
+                let (watch, service, fix) = (&*watch.name, &*service.name, fix.to_owned());
+                all.push(MonWarning { watch, service, value, message, fix });
             };
             self.doubt_programs(service, &mut doubt);
             for keyword in ["depend", "alertdepend", "monitordepend", "hostdepend"] {
@@ -144,8 +144,8 @@ impl MonPlan {
             if let On::Owner(Some(group)) = self.on(service)
                 && groups.is_some_and(|groups| !groups.iter().any(|known| known == group))
             {
-                let cure = "use a group, `standby` or `all`; until then any node checks it";
-                doubt(group, format!("unknown group {group}"), cure);
+                let fix = "use a group, `standby` or `all`; until then any node checks it";
+                doubt(group, format!("unknown group {group}"), fix);
             }
             for period in &service.periods {
                 if let (Some(AlertAfter::Within(failures, time)), Some(interval)) =
@@ -186,8 +186,8 @@ impl MonPlan {
                 }
                 Err(why) => doubt(line, why, "install it, or correct the line"),
                 Ok((AlertBy::Mail, _)) if !has_sendmail() => {
-                    let cure = "install a mail server, or use notify.alert and a [[notify]]";
-                    doubt(line, "this machine has no sendmail".to_owned(), cure);
+                    let fix = "install a mail server, or use notify.alert and a [[notify]]";
+                    doubt(line, "this machine has no sendmail".to_owned(), fix);
                 }
                 Ok((AlertBy::File, words)) if !words.iter().any(|word| word == "-d") => {
                     let place = words.last().map(Path::new).and_then(Path::parent);
@@ -220,8 +220,8 @@ impl MonPlan {
             }
             if name == "imap.monitor" {
                 let message = "imap.monitor fails unless the server accepts the login ANONYMOUS";
-                let cure = "to check only the greeting, use `telnet.monitor -p 143 -l /OK/`";
-                doubt(line, message.to_owned(), cure);
+                let fix = "to check only the greeting, use `telnet.monitor -p 143 -l /OK/`";
+                doubt(line, message.to_owned(), fix);
             }
             built_in.push((line, "mondir"));
         }
@@ -238,9 +238,9 @@ impl MonPlan {
             let Ok(program) = self.program(keyword, &name) else { continue };
             if !MON_PLACES.iter().any(|place| program.starts_with(place)) {
                 let message = format!("{} is not run: {name} is built in", program.display());
-                let cure =
+                let fix =
                     "to run it, use its full path or set `prefer_programs = true` in [monitor]";
-                doubt(line, message, cure);
+                doubt(line, message, fix);
             }
         }
     }

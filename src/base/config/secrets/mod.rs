@@ -28,7 +28,7 @@ impl Check {
     /// The secrets that the check's program or server may quote.
     pub fn secrets(&self) -> Secrets {
         let mut finder = SecretFinder::default();
-        match &self.question {
+        match &self.kind {
             CheckKind::Http { url, .. } => finder.url(url),
             CheckKind::Exec { command, .. } => finder.command(command),
             _ => {}

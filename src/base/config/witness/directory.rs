@@ -26,8 +26,8 @@ pub(super) fn list(dir: &Path, report: &mut Diagnostics) -> Vec<(String, PathBuf
     };
     if let Err(error) = read() {
         let at = At::file(report.file(dir, ""));
-        let cure = "create it, correct `cluster_dir`, or run this as root";
-        report.error(at, format!("cannot read this directory: {error}"), cure);
+        let fix = "create it, correct `cluster_dir`, or run this as root";
+        report.error(at, format!("cannot read this directory: {error}"), fix);
     }
     files.sort();
     files
@@ -44,10 +44,10 @@ pub(super) fn add(config: &mut WitnessConfig, files: Vec<(String, PathBuf)>) {
             None => config.clusters.extend(served),
         }
     }
-    for (index, what, cure) in config.ambiguous() {
+    for (index, what, fix) in config.ambiguous() {
         if index >= listed {
             let later = config.clusters.remove(index);
-            let why = Diagnostic::whole(Severity::Error, &later.file, &what, cure);
+            let why = Diagnostic::whole(Severity::Error, &later.file, &what, fix);
             config.refused.push(RefusedCluster { cluster: later.cluster, why });
         }
     }

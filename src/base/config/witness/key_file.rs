@@ -74,7 +74,7 @@ pub(super) fn read(
         }
         true
     })?;
-    let (message, cure) = match (made_for, &labels.witness) {
+    let (message, fix) = match (made_for, &labels.witness) {
         (Some(other), _) if other != cluster.trim() => (
             format!("this is the key of cluster {other}, not of {cluster}"),
             format!("rename the file to {other}.keys, or correct the cluster's name"),
@@ -89,6 +89,6 @@ pub(super) fn read(
         _ => return Some(ServedCluster { cluster, file, keys, labels }),
     };
     let at = At::file(report.file(&file, ""));
-    report.error(at, message, cure);
+    report.error(at, message, fix);
     None
 }

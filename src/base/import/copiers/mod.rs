@@ -222,7 +222,7 @@ mod tests {
         std::fs::write(&path, text).expect("written");
         let copied = read_copier(copier, &path);
         let warnings = copied.diagnostics.iter().filter(|one| one.line > 0);
-        let warnings = warnings.map(|one| format!("{}: {}; {}", one.line, one.message, one.cure));
+        let warnings = warnings.map(|one| format!("{}: {}; {}", one.line, one.message, one.fix));
         (copied.tables(None), warnings.collect())
     }
 

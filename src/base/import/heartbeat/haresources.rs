@@ -270,9 +270,9 @@ fn read_resources(
         let literally: Vec<_> = taken.iter().filter_map(|word| read(word, &mut aside)).collect();
         let slashes = taken.iter().filter(|word| word.text == "/").count();
         if aside.errors() > 0 || slashes > 1 {
-            report.error(word.at, found.message, found.cure);
+            report.error(word.at, found.message, found.fix);
         } else {
-            report.stops_group(word.at, found.message, found.cure);
+            report.stops_group(word.at, found.message, found.fix);
             resources.extend(literally);
         }
     }

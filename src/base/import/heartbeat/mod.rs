@@ -91,7 +91,7 @@ pub(super) fn read(
         drill: None,
         health: None,
         hooks: None,
-        desk: latido_config::WebConfig::default(),
+        web: latido_config::WebConfig::default(),
         syncs: Vec::new(),
         volumes: Vec::new(),
         uplinks: Vec::new(),

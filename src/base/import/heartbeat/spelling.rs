@@ -9,14 +9,14 @@ pub(super) struct Misspelt {
     /// The number of words that the resource spans.
     pub(super) words: usize,
     pub(super) message: String,
-    pub(super) cure: String,
+    pub(super) fix: String,
 }
 
 /// Detects a mistake that starts at the first word.
 pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
     let first = words.first()?.text;
     let warning = |words: usize, message: String, meant: &str| {
-        Some(Misspelt { words, message, cure: format!("write `{meant}`") })
+        Some(Misspelt { words, message, fix: format!("write `{meant}`") })
     };
     let (agent, rest) = first.split_once(':').unwrap_or((first, ""));
     let address =
@@ -49,7 +49,7 @@ pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
             true => format!("remove the `{first}`"),
             false => format!("write `{meant}`"),
         };
-        return Some(Misspelt { words: 1, message, cure: fix });
+        return Some(Misspelt { words: 1, message, fix });
     }
     // The four colons in IPv6addr::::1 are valid.
     let colons = rest.chars().take_while(|c| *c == ':').count() + 1;

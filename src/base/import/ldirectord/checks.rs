@@ -53,7 +53,7 @@ impl CfChecks<'_> {
 
     /// Creates a check with ldirectord's timing. If only one of `checktimeout` and
     /// `negotiatetimeout` is set, it is used for both.
-    fn timed(&self, question: CheckKind, negotiates: bool) -> Check {
+    fn timed(&self, kind: CheckKind, negotiates: bool) -> Check {
         let (own, other, default) = match negotiates {
             true => ("negotiatetimeout", "checktimeout", 30),
             false => ("checktimeout", "negotiatetimeout", 5),
@@ -65,7 +65,7 @@ impl CfChecks<'_> {
             every: Duration::from_secs(number("checkinterval").unwrap_or(10).into()),
             timeout: Duration::from_secs(timeout.into()),
             fall: number("failurecount").unwrap_or(1),
-            ..Check::new(question)
+            ..Check::new(kind)
         }
     }
 
@@ -204,8 +204,8 @@ impl CfChecks<'_> {
                 false => url += &format!("%{byte:02X}"),
             }
         }
-        let question = CheckKind::Http { url, status: None, contains: None, verify: false };
-        let mut check = self.timed(question, true);
+        let kind = CheckKind::Http { url, status: None, contains: None, verify: false };
+        let mut check = self.timed(kind, true);
         let options = &mut check.options;
         options.follow_redirects = true;
         options.host = self.section.text("virtualhost").filter(|it| !it.is_empty()).map(Into::into);

@@ -43,8 +43,8 @@ impl PeerContact {
             if is_newly_missed || has_reconnected || has_paused {
                 self.wait_for(peer.name, now);
             }
-            let has_told = |since: &f64| peer.is_reachable && now - peer.ago >= *since;
-            if self.awaited.get(peer.name).is_some_and(has_told) {
+            let has_notified = |since: &f64| peer.is_reachable && now - peer.ago >= *since;
+            if self.awaited.get(peer.name).is_some_and(has_notified) {
                 self.awaited.remove(peer.name);
             }
         }

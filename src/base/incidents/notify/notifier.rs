@@ -122,7 +122,7 @@ impl Notifier {
             self.is_unsaved |=
                 self.ledger.merge_peer_reports(&peer.reports, peer.ago, self.snapshot.now);
         }
-        self.is_unsaved |= changed | self.ledger.note_told_takeovers();
+        self.is_unsaved |= changed | self.ledger.note_notified_takeovers();
         changed
     }
 
@@ -312,7 +312,7 @@ impl Notifier {
         for update in draft.updates.iter().filter(|_| is_sent) {
             self.ledger.delivered(&channel.id, &update.incident, now);
         }
-        self.is_unsaved |= is_sent | self.ledger.note_told_takeovers();
+        self.is_unsaved |= is_sent | self.ledger.note_notified_takeovers();
         self.ledger.deliveries.entry(channel.id.clone()).or_default().busy = None;
     }
 

@@ -89,13 +89,13 @@ impl Incident {
     }
 
     /// Whether a takeover during `outage` was notified on a channel when it was complete.
-    fn has_told(&self, outage: &Incident, channel: &str) -> bool {
+    fn has_notified(&self, outage: &Incident, channel: &str) -> bool {
         let Some(sent) = self.notified.get(channel) else { return false };
-        let is_told = |takeover: &IncidentEvent| {
+        let is_notified = |takeover: &IncidentEvent| {
             sent.events.contains(&takeover.key) && !sent.events.contains(&unfinished(takeover).key)
         };
         Some(sent.at + SIMULTANEOUS) > outage.ended
-            && self.events.iter().filter(|it| outage.includes(it)).any(is_told)
+            && self.events.iter().filter(|it| outage.includes(it)).any(is_notified)
     }
 
     /// Whether it is an outage that has ended, and this takeover happened during it.
@@ -115,7 +115,7 @@ impl Incident {
 
     /// Whether the next notification will tell that takeover. An all-clear does not, nor does the
     /// news of this node's isolation.
-    pub(super) fn will_tell(&self, outage: &Incident, channel: &str) -> bool {
+    pub(super) fn will_notify(&self, outage: &Incident, channel: &str) -> bool {
         let is_news = |takeover: &IncidentEvent| {
             let sent = self.notified.get(channel);
             sent.is_none_or(|it| self.ended.is_none() && !it.events.contains(&takeover.key))
@@ -151,7 +151,7 @@ pub(super) fn unfinished(takeover: &IncidentEvent) -> IncidentEvent {
 fn as_incidents<'a>(
     group: &str,
     outages: &'a [NamedOutage],
-    is_told: impl Fn(&String) -> bool,
+    is_notified: impl Fn(&String) -> bool,
 ) -> Vec<(Incident, &'a [String])> {
     let (mut all, mut follows_stop) = (Vec::<(Incident, &[String])>::new(), false);
     for named in outages {
@@ -163,7 +163,7 @@ fn as_incidents<'a>(
         let ended = (!named.outage.lasts).then_some(named.outage.span.to);
         let recorded = named.recorded.max(facts.since);
         let goes_on = |it: &&mut Incident| {
-            let is_final = facts.follows_stop || it.name_of_end().is_some_and(&is_told);
+            let is_final = facts.follows_stop || it.name_of_end().is_some_and(&is_notified);
             !is_final && it.ended.is_some_and(|end| recorded < end + RELAPSE)
         };
         if let Some(Incident { outage: Some(first), names, ended: end, .. }) =
@@ -202,12 +202,18 @@ impl IncidentLog {
         let mut left =
             Vec::from_iter((0..self.incidents.len()).filter(|it| is_ours(&self.incidents[*it])));
         let (mut changed, mut new) = (false, Vec::new());
-        let told = left.iter().map(|it| &self.incidents[*it]).filter(|it| !it.notified.is_empty());
-        let told = Vec::from_iter(told.map(|it| (it.names.clone(), it.notified.clone())));
-        let is_told = |end: &String| {
-            told.iter().flat_map(|it| it.1.values()).any(|sent| sent.events.contains(end))
+        let already_notified =
+            left.iter().map(|it| &self.incidents[*it]).filter(|it| !it.notified.is_empty());
+        let already_notified =
+            Vec::from_iter(already_notified.map(|it| (it.names.clone(), it.notified.clone())));
+        let is_notified = |end: &String| {
+            already_notified
+                .iter()
+                .flat_map(|it| it.1.values())
+                .any(|sent| sent.events.contains(end))
         };
-        for (mut true_one, observers) in as_incidents(group, outages, is_told).into_iter().rev() {
+        for (mut true_one, observers) in as_incidents(group, outages, is_notified).into_iter().rev()
+        {
             let distance = |it: &usize| {
                 self.incidents[*it].distance_to(&true_one.names, true_one.began, true_one.ended)
             };
@@ -219,7 +225,7 @@ impl IncidentLog {
             }
             // What was notified as one outage has turned out to be several.
             let is_part = |names: &[String]| names.iter().any(|it| true_one.names.contains(it));
-            if let Some((_, notified)) = told.iter().find(|(names, _)| is_part(names)) {
+            if let Some((_, notified)) = already_notified.iter().find(|(names, _)| is_part(names)) {
                 true_one.notified.clone_from(notified);
             }
             // What only others have seen long ago, they have notified or never will.
@@ -259,13 +265,14 @@ impl IncidentLog {
     /// Whether `sent` is the all-clear of an outage before this one. A node that has missed the
     /// service between the two takes them for one.
     pub(super) fn clears_earlier(&self, sent: &Notified, outage: &Incident) -> bool {
-        let tells_end = |it: &Incident| it.name_of_end().is_some_and(|it| sent.events.contains(it));
+        let notifies_end =
+            |it: &Incident| it.name_of_end().is_some_and(|it| sent.events.contains(it));
         let is_earlier = |it: &&Incident| it.subject == outage.subject && it.began < outage.began;
         outage.name_of_end().is_some()
             && sent.over
-            && !tells_end(outage)
+            && !notifies_end(outage)
             && (Some(sent.at + SIMULTANEOUS) < outage.ended
-                || self.incidents.iter().filter(is_earlier).any(tells_end))
+                || self.incidents.iter().filter(is_earlier).any(notifies_end))
     }
 
     /// Whether a channel has had the all-clear of the outage during which a takeover happened.
@@ -275,18 +282,20 @@ impl IncidentLog {
     }
 
     /// Marks the outages as notified that a takeover's message has told. Returns whether any has.
-    pub(super) fn note_told_takeovers(&mut self) -> bool {
-        let mut told = Vec::new();
+    pub(super) fn note_notified_takeovers(&mut self) -> bool {
+        let mut already_notified = Vec::new();
         for (index, outage) in self.incidents.iter().enumerate().filter(|it| it.1.outage.is_some())
         {
             for channel in self.deliveries.keys().filter(|it| !outage.notified.contains_key(*it)) {
-                let node = self.incidents.iter().find(|it| it.has_told(outage, channel));
-                told.extend(node.map(|it| (index, channel.clone(), it.notified[channel].at)));
+                let node = self.incidents.iter().find(|it| it.has_notified(outage, channel));
+                already_notified
+                    .extend(node.map(|it| (index, channel.clone(), it.notified[channel].at)));
             }
         }
-        told.iter()
+        already_notified
+            .iter()
             .for_each(|(index, channel, at)| self.incidents[*index].mark_notified(channel, *at));
-        !told.is_empty()
+        !already_notified.is_empty()
     }
 
     /// Adds the lines about a group's resources to the outages that they fall into.

@@ -93,10 +93,10 @@ impl IncidentUpdate {
         snapshot: &ServingSnapshot,
     ) {
         let one = &mut self.incident;
-        let is_told =
-            |it: &&Incident| one.will_tell(it, &channel.id) && ledger.is_covered(it, channel);
+        let is_notified =
+            |it: &&Incident| one.will_notify(it, &channel.id) && ledger.is_covered(it, channel);
         let lost = |it: &Incident| Some((it.kind().1.to_owned(), it.outage.as_ref()?.lost * 1e3));
-        let lost = Vec::from_iter(ledger.incidents.iter().filter(is_told).filter_map(lost));
+        let lost = Vec::from_iter(ledger.incidents.iter().filter(is_notified).filter_map(lost));
         // Stored data: a ledger from before 0.4.0 has them in the incident.
         one.lost.retain(|_, _| !self.known);
         one.lost.extend(lost);
@@ -176,8 +176,8 @@ impl IncidentLog {
         let Some(ended) = incident.ended.filter(|_| !incident.is_one_off()) else { return false };
         let sent = incident.notified.get(&channel.id);
         if incident.outage.is_some() {
-            let tells = |node: &Incident| node.will_tell(incident, &channel.id);
-            return sent.is_none() && self.incidents.iter().any(tells);
+            let notifies = |node: &Incident| node.will_notify(incident, &channel.id);
+            return sent.is_none() && self.incidents.iter().any(notifies);
         }
         let mut serious = incident.events.iter().filter(|it| it.weight == EventWeight::Serious);
         if sent.is_none() {
@@ -186,8 +186,8 @@ impl IncidentLog {
             return incident.events.iter().any(is_old) && serious.all(is_old);
         }
         let is_relapse = |it: &Incident| {
-            let is_told = it.ended.is_none() || it.notified.contains_key(&channel.id);
-            it.subject == incident.subject && it.began >= ended && !it.is_one_off() && is_told
+            let is_notified = it.ended.is_none() || it.notified.contains_key(&channel.id);
+            it.subject == incident.subject && it.began >= ended && !it.is_one_off() && is_notified
         };
         let is_sent = |event: &IncidentEvent| sent.is_some_and(|it| it.events.contains(&event.key));
         serious.all(is_sent) && self.incidents.iter().any(is_relapse)

@@ -184,7 +184,7 @@ impl StatusView<'_> {
                 let key = format!("expires:{}", check.certificate_expires.unwrap_or_default());
                 let event = IncidentEvent::new(key, EventClass::Resource, EventWeight::Serious);
                 let event = event.of(&Some(group.name.clone()));
-                let subject = format!("certificate:{}", check.question);
+                let subject = format!("certificate:{}", check.kind);
                 let line = IncidentLine::new(&self.0.node, warning, now);
                 changed |= ledger.add_one_off(&subject, event, line, now).is_some();
             }

@@ -88,17 +88,17 @@ pub(crate) fn watch_lines(plan: &MonPlan, auth: Option<&Auth>) -> String {
 /// One line each for the status page, notification methods and dynamic DNS names.
 pub(super) fn web(config: &NodeConfig) -> String {
     let mut text = String::new();
-    if let Some(page) = &config.desk.page {
+    if let Some(page) = &config.web.page {
         let scheme = if page.tls.is_some() { "https" } else { "http" };
         let places: Vec<String> =
             page.listen.iter().map(|at| format!("{scheme}://{at}/")).collect();
         let _ = writeln!(text, "page      {}", places.join(", "));
     }
-    #[cfg(feature = "desk")]
-    for channel in latido_web::way_labels(&config.desk.notify) {
+    #[cfg(feature = "web")]
+    for channel in latido_web::way_labels(&config.web.notify) {
         let _ = writeln!(text, "notify    {channel}");
     }
-    for ddns in &config.desk.ddns {
+    for ddns in &config.web.ddns {
         let (names, provider) = (ddns.names.join(", "), ddns.provider.word());
         let _ =
             writeln!(text, "names     {names} ({provider}): follow the owner of {}", ddns.group);

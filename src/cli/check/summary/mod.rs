@@ -58,7 +58,7 @@ pub(super) fn text(config: &NodeConfig, tried: &Tried) -> String {
             let _ = writeln!(
                 text,
                 "            {how} where this {result}: {}",
-                track.check.question.text()
+                track.check.kind.text()
             );
         }
     }

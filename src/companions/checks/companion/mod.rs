@@ -13,7 +13,7 @@ mod real_servers;
 mod scheduler;
 mod tracking;
 
-pub use crate::{CheckError, CheckResult, ask};
+pub use crate::{CheckError, CheckResult, run_check};
 pub use tracking::tracked_result;
 
 use latido_api::checks::CompanionChecks;
@@ -37,7 +37,7 @@ pub fn run(user: Option<String>) -> u8 {
         let servers = of_servers(listed).unwrap_or_default();
         let all = listed.checks.iter().map(|it| &it.check).chain(servers.iter().map(|it| &it.1));
         let all = all.chain(listed.tracked.iter().map(|it| &it.check));
-        let commands = all.filter_map(|check| match &check.question {
+        let commands = all.filter_map(|check| match &check.kind {
             CheckKind::Exec { command, user: named } if *named == user => Some(command.clone()),
             _ => None,
         });
@@ -73,7 +73,7 @@ pub fn run(user: Option<String>) -> u8 {
 
 /// The user that a check's program is configured to run as.
 fn user_of(check: &Check) -> Option<&str> {
-    match &check.question {
+    match &check.kind {
         CheckKind::Exec { user, .. } => user.as_deref(),
         _ => None,
     }

@@ -155,7 +155,7 @@ impl OutsideLoop {
             self.progress[index].is_reported = true;
             self.report(index, "closed", &answer);
         }
-        let result = target.map(|target| (target, crate::ask(&check, None)));
+        let result = target.map(|target| (target, crate::run_check(&check, None)));
         let answer = match result {
             Some((_, Ok(_))) => {
                 self.blocked.remove(&index);
@@ -244,7 +244,7 @@ impl OutsideLoop {
     /// which has the address as a real server.
     fn target(&self, check: &Check) -> Option<IpAddr> {
         let found =
-            crate::connect::resolve(check.question.host()?, 0, CheckLimit::within(check.timeout));
+            crate::connect::resolve(check.kind.host()?, 0, CheckLimit::within(check.timeout));
         let address =
             found.ok()?.first().map(|it| it.ip()).filter(|it| self.task.addresses.contains(it))?;
         let route = NetlinkSocket::open().ok()?.route_to(address, None).ok()??;
@@ -271,8 +271,8 @@ impl OutsideLoop {
 
     /// Whether a filter on this node stops a check, or the owner's answer.
     fn is_blocked_here(&mut self, index: usize, target: IpAddr) -> bool {
-        let question = &self.task.checks[index].1.question;
-        let port = question.port().map(|port| port.number);
+        let kind = &self.task.checks[index].1.kind;
+        let port = kind.port().map(|port| port.number);
         let Ok(traffic) = ProbeTraffic::listen(target, port) else { return false };
         // Nothing leaves either while no machine has the address.
         let is_blocked = probe(&self.task.checks[index].1, target, ON_THE_WIRE).is_err()
@@ -282,7 +282,7 @@ impl OutsideLoop {
                 "{}: this node's own firewall stops {}, so it cannot check the owner as a client \
                  would. Allow that connection and its answers here",
                 self.task.group,
-                question.text()
+                kind.text()
             );
         }
         is_blocked
@@ -318,12 +318,12 @@ impl OutsideLoop {
 /// Whether a check's port answers at all. Behind a firewall that drops packets, the check itself
 /// fails only after `fall` timeouts.
 fn probe(check: &Check, target: IpAddr, limit: Duration) -> Result<(), CheckError> {
-    match check.question.port() {
+    match check.kind.port() {
         // A short timeout is enough: the kernel accepts a connection even if the server is slow.
         Some(ServicePort { transport: Transport::Tcp, number }) => {
             TimedStream::open(&target.to_string(), number, CheckLimit::within(limit)).map(drop)
         }
-        _ => crate::ask(&Check { timeout: check.timeout.min(limit), ..check.clone() }, None)
+        _ => crate::run_check(&Check { timeout: check.timeout.min(limit), ..check.clone() }, None)
             .map(drop),
     }
 }

@@ -161,10 +161,11 @@ impl ServerChecks {
     /// Runs a check, and returns its interval.
     fn run(&self, index: usize) -> Duration {
         let (place, check, history) = &self.checks[index];
-        let CheckOutcome { verdict, message, .. } = CheckOutcome::timed(|| crate::ask(check, None));
-        let (mut history, well) = (lock(history), verdict == CheckVerdict::Good);
-        if verdict != CheckVerdict::NotAsked {
-            history.counted.count(well, (check.rise, check.fall), false);
+        let CheckOutcome { verdict, message, .. } =
+            CheckOutcome::timed(|| crate::run_check(check, None));
+        let (mut history, passed) = (lock(history), verdict == CheckVerdict::Good);
+        if verdict != CheckVerdict::NotRun {
+            history.counted.count(passed, (check.rise, check.fall), false);
         }
         let failed = history.counted.failed;
         let is_known = history.reported.as_ref().is_some_and(|(result, text, at)| {
@@ -177,7 +178,7 @@ impl ServerChecks {
             request.finding = Some(CheckFinding {
                 place,
                 text,
-                well,
+                passed,
                 failed,
                 bad_for_ms,
                 ..CheckFinding::default()

@@ -145,19 +145,19 @@ impl ActiveCheck {
     /// Counts a result. Returns the report for the engine, if any.
     fn take(&mut self, outcome: CheckOutcome) -> Option<ControlRequest> {
         let CheckOutcome { verdict, mut message, took, certificate_expires } = outcome;
-        let (now, well, check) =
+        let (now, passed, check) =
             (Instant::now(), verdict == CheckVerdict::Good, &self.placed.check);
         self.is_running = false;
-        if verdict == CheckVerdict::NotAsked {
+        if verdict == CheckVerdict::NotRun {
             message = msg!(resource_check_not_asked, why = message);
             if self.reported.as_ref().is_none_or(|(reported, _)| reported.text != *message) {
                 log(&self.placed, &message);
             }
         } else {
-            self.verdict.count(well, (check.rise, check.fall), has_just_started(&self.placed));
-            self.times_us.push(well.then(|| u32::try_from(took.as_micros()).unwrap_or(u32::MAX)));
+            self.verdict.count(passed, (check.rise, check.fall), has_just_started(&self.placed));
+            self.times_us.push(passed.then(|| u32::try_from(took.as_micros()).unwrap_or(u32::MAX)));
             let started = now.checked_sub(took).unwrap_or(now);
-            self.bad_since = self.bad_since.or(Some(started)).filter(|_| !well);
+            self.bad_since = self.bad_since.or(Some(started)).filter(|_| !passed);
             if self.verdict.awaits_success() {
                 let bad_for = self.bad_since.map_or(Duration::ZERO, |since| now - since);
                 self.next = self.next.min(started + QUICKEST.max(bad_for / 10));
@@ -165,9 +165,9 @@ impl ActiveCheck {
         }
         let mut request = ControlRequest::of(Order::Checked);
         let PlacedCheck { place, run, .. } = self.placed;
-        let failed = self.verdict.failed && verdict != CheckVerdict::NotAsked;
+        let failed = self.verdict.failed && verdict != CheckVerdict::NotRun;
         let text = request.messages.add(&message);
-        let finding = CheckFinding { place, run, text, well, failed, ..CheckFinding::default() };
+        let finding = CheckFinding { place, run, text, passed, failed, ..CheckFinding::default() };
         let known = |(reported, at): &(CheckFinding, Instant)| {
             *reported == finding && now - *at < REPORT_EVERY
         };
@@ -190,7 +190,7 @@ impl ActiveCheck {
 /// Logs a line about a check.
 fn log(check: &PlacedCheck, text: &str) {
     let PlacedCheck { group, resource, check, .. } = check;
-    println!("{group}/{resource}: {}: {text}", check.question.text());
+    println!("{group}/{resource}: {}: {text}", check.kind.text());
 }
 
 /// Delay before a check's first run, to stagger the checks.

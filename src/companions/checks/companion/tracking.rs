@@ -34,10 +34,10 @@ fn run(task: &TrackingTask, client: &Mutex<Client>) {
     let (mut reported, mut bad_since) = (None, None);
     loop {
         let begun = Instant::now();
-        let result = tracked_result(crate::ask(check, None), task.invert);
+        let result = tracked_result(crate::run_check(check, None), task.invert);
         state.count(result.is_ok(), std::mem::replace(&mut steps, (check.rise, check.fall)), false);
         bad_since = bad_since.or(Some(begun)).filter(|_| result.is_err());
-        let (Ok(text) | Err(CheckError::Bad(text) | CheckError::NotAsked(text))) = result;
+        let (Ok(text) | Err(CheckError::Bad(text) | CheckError::NotRun(text))) = result;
         let is_known = reported.as_ref().is_some_and(|(failed, known, at)| {
             *failed == state.failed && (*known == text || begun - *at < REPORT_EVERY)
         });

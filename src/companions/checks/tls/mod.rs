@@ -37,7 +37,7 @@ pub(super) fn send(
 ) -> Result<TlsResponse, TlsFailure> {
     let host = UrlParts::of(site).host_and_port().unwrap_or_default().0;
     let name = ServerName::try_from(host.to_owned())
-        .map_err(|_| TlsFailure::Handshake(CheckError::NotAsked(msg!(http_bad_host, host))))?;
+        .map_err(|_| TlsFailure::Handshake(CheckError::NotRun(msg!(http_bad_host, host))))?;
     let verifier = Arc::new(CheckVerifier::new(verify));
     let client = client(name, verifier.clone()).map_err(|error| rejection(&error, host))?;
     let mut stream = StreamOwned::new(client, connection);
@@ -87,7 +87,7 @@ fn rejection(error: &rustls::Error, host: &str) -> TlsFailure {
     use rustls::Error::InvalidCertificate;
     let why = match error {
         InvalidCertificate(UnknownIssuer) if verifier::is_trust_store_empty() => {
-            return TlsFailure::Handshake(CheckError::NotAsked(msg!(answer_tls_no_authorities)));
+            return TlsFailure::Handshake(CheckError::NotRun(msg!(answer_tls_no_authorities)));
         }
         InvalidCertificate(UnknownIssuer) => msg!(answer_tls_untrusted),
         InvalidCertificate(Expired | ExpiredContext { .. }) => msg!(tls_expired),

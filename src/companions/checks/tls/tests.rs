@@ -1,5 +1,5 @@
 //! Tests of `https` checks against TLS servers on loopback.
-use crate::CheckVerdict::{self, Bad, Good, NotAsked};
+use crate::CheckVerdict::{self, Bad, Good, NotRun};
 use crate::mock::{Mock, MockStep};
 use crate::{CheckOutcome, certificate_expiry};
 use latido_config::{Check, CheckKind};
@@ -84,8 +84,8 @@ fn serve(
 
 fn check(site: &str, port: u16, verify: bool) -> Check {
     let url = format!("https://{site}:{port}/a/b");
-    let question = CheckKind::Http { url, status: None, contains: None, verify };
-    Check { timeout: Duration::from_secs(30), ..Check::new(question) }
+    let kind = CheckKind::Http { url, status: None, contains: None, verify };
+    Check { timeout: Duration::from_secs(30), ..Check::new(kind) }
 }
 
 /// Runs a check with as little stack as the companions give it.
@@ -139,9 +139,9 @@ fn a_missing_trust_store_is_no_failure_and_a_new_one_needs_no_restart() {
     let key = new_key();
     let certificate = params("web.localhost", VALID, false).self_signed(&key).expect("signed");
     let check = || check("web.localhost", serve(&certificate, &key, &[PAGE]).0, true);
-    expect(&check(), NotAsked, "ca-certificates");
+    expect(&check(), NotRun, "ca-certificates");
     std::fs::write(store, certificate.pem()).expect("written");
-    wait_until("the store is read again", || crate::ask(&check(), None).is_ok());
+    wait_until("the store is read again", || crate::run_check(&check(), None).is_ok());
 }
 
 #[test]

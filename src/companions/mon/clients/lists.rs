@@ -189,7 +189,7 @@ fn fields(scheduler: &Scheduler, slot: usize, now: &MonTime) -> Vec<(&'static st
     let holds = [Dependency::Alerts, Dependency::Monitor]
         .map(|of| scheduler.dependencies_met(slot, of, now));
     let (first, detail) = record.output.split_once('\n').unwrap_or((&record.output, ""));
-    let check_text = service.check.as_ref().map(|check| check.question.text());
+    let check_text = service.check.as_ref().map(|check| check.kind.text());
     let mut fields = vec![
         ("group", watch.name.clone()),
         ("service", service.name.clone()),

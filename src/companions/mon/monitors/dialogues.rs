@@ -6,7 +6,7 @@ use latido_checks::{CheckError, CheckLimit, CheckResult, Dialogue};
 use latido_config::Protocol;
 use latido_messages::{Message, msg};
 
-pub(super) fn ask(protocol: Protocol, server: (&str, u16), limit: CheckLimit) -> CheckResult {
+pub(super) fn run(protocol: Protocol, server: (&str, u16), limit: CheckLimit) -> CheckResult {
     let dialogue = &mut Dialogue::open(server, limit)?;
     match protocol {
         Protocol::Smtp => smtp(dialogue),

@@ -14,7 +14,7 @@ const SOA: u16 = 6;
 const ONE_MASTER: i32 = 251;
 const ALL_MASTERS: i32 = 252;
 
-pub(super) fn ask(
+pub(super) fn run(
     wanted: &Dns,
     servers: &[String],
     timeout: Duration,
@@ -36,9 +36,9 @@ pub(super) fn ask(
             Ok(newest) => newest,
             Err(failure) => return failure,
         };
-        let ask =
+        let run =
             |server: &str| check_serial(zone, serial(server, zone)?, newest, wanted.threshold);
-        rounds.push(each_host(servers, &ask));
+        rounds.push(each_host(servers, &run));
     }
     for (name, kind, address) in &wanted.queries {
         let found = |server: &str| records(server, name, (*kind, true));
@@ -46,8 +46,8 @@ pub(super) fn ask(
     }
     // An authoritative-only server refuses this query, which also counts as a reply.
     if rounds.is_empty() {
-        let ask = |server: &str| records(server, ".", (SOA, true)).map(|_| Message::default());
-        rounds.push(each_host(servers, &ask));
+        let run = |server: &str| records(server, ".", (SOA, true)).map(|_| Message::default());
+        rounds.push(each_host(servers, &run));
     }
     let failures = |round: &Vec<CheckResult>| round.iter().filter(|it| it.is_err()).count();
     let most = rounds.iter().map(failures).max().unwrap_or(0).min(250);

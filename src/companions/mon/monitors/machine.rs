@@ -25,7 +25,7 @@ pub(super) fn processes(wanted: &[String], as_ps: bool) -> Vec<CheckResult> {
         let is_none = |text: &str| text.is_empty() || as_ps && text == "0";
         let bound = |text: &str, usual| if is_none(text) { Ok(usual) } else { text.parse() };
         let (Ok(least), Ok(most)) = (bound(least, 0), bound(most, usize::MAX)) else {
-            return Err(CheckError::NotAsked(msg!(monitor_processes_syntax)));
+            return Err(CheckError::NotRun(msg!(monitor_processes_syntax)));
         };
         let short = if as_ps { name } else { &name[..name.floor_char_boundary(NAME_MAX)] };
         match names.iter().filter(|known| *known == short).count() {
@@ -73,7 +73,7 @@ pub(super) fn free_space(word: &str, mounted: bool) -> CheckResult {
     }
     let (Some(bytes), Some(inodes)) = (bytes, parse_threshold(inodes, disk.f_files as f64, 1.0))
     else {
-        return Err(CheckError::NotAsked(msg!(monitor_space_syntax)));
+        return Err(CheckError::NotRun(msg!(monitor_space_syntax)));
     };
     if free * block < bytes {
         return bad(msg!(monitor_little_space, count = (free * block) as u64 >> 20));

@@ -40,22 +40,22 @@ impl CheckMeasures {
         self.needs_fallback.store(true, Ordering::Relaxed);
     }
 
-    fn timed(&self, ask: &dyn Fn() -> CheckResult) -> CheckResult {
+    fn timed(&self, run: &dyn Fn() -> CheckResult) -> CheckResult {
         let began = Instant::now();
-        let answer = ask()?;
+        let answer = run()?;
         let slowest = &mut lock(&self.measured).0;
         *slowest = (*slowest).max(Some(began.elapsed()));
         Ok(answer)
     }
 
-    fn ask(&self, check: &Check, user: Option<&User>) -> CheckResult {
+    fn run(&self, check: &Check, user: Option<&User>) -> CheckResult {
         let outcome = latido_checks::examine(check, user);
         let (slowest, expires) = &mut *lock(&self.measured);
         *expires = expires.iter().copied().chain(outcome.certificate_expires).min();
         match outcome.verdict {
             CheckVerdict::Good => *slowest = (*slowest).max(Some(outcome.took)),
             CheckVerdict::Bad => return Err(CheckError::Bad(outcome.message)),
-            CheckVerdict::NotAsked => return Err(CheckError::NotAsked(outcome.message)),
+            CheckVerdict::NotRun => return Err(CheckError::NotRun(outcome.message)),
         }
         Ok(outcome.message)
     }
@@ -75,7 +75,7 @@ pub(super) fn run_in_process(
     program: &dyn Fn() -> RunResult,
 ) -> Option<RunResult> {
     if let Some(check) = &service.check {
-        let is_program = matches!(check.question, CheckKind::Exec { .. });
+        let is_program = matches!(check.kind, CheckKind::Exec { .. });
         return (!is_program).then(|| run_check(check, hosts, None));
     }
     let line =
@@ -103,9 +103,9 @@ fn run_builtin(
     let builtin = &call.builtin;
     let limit = || CheckLimit::within(builtin.timeout);
     let answers = match &builtin.monitor {
-        MonitorKind::Dns(wanted) => return dns::ask(wanted, subjects, builtin.timeout, measures),
+        MonitorKind::Dns(wanted) => return dns::run(wanted, subjects, builtin.timeout, measures),
         MonitorKind::Ping { any, slowest } => {
-            return ping::ask(call, (*any, *slowest), subjects, measures);
+            return ping::run(call, (*any, *slowest), subjects, measures);
         }
         MonitorKind::Processes => machine::processes(subjects, call.name == "ps"),
         MonitorKind::Room { mounted } => {
@@ -114,9 +114,9 @@ fn run_builtin(
         MonitorKind::Snmp(community) => each_host(subjects, &|host| {
             // Net-SNMP accepts `host:port`.
             let address = host.split_once(':').and_then(|it| Some((it.0, it.1.parse().ok()?)));
-            snmp::ask(address.unwrap_or((host, builtin.port)), community, limit())
+            snmp::run(address.unwrap_or((host, builtin.port)), community, limit())
         }),
-        _ => each_host(subjects, &|host| services::ask(builtin, host, measures)),
+        _ => each_host(subjects, &|host| services::run(builtin, host, measures)),
     };
     let answers = answers.into_iter().map(|it| latido_checks::without_secrets(it, secrets));
     summarize(subjects, &Vec::from_iter(answers))
@@ -124,17 +124,17 @@ fn run_builtin(
 
 /// Whether a check runs once per host.
 pub(super) fn is_per_host(check: &Check) -> bool {
-    check.question != check.for_host("", None).question
+    check.kind != check.for_host("", None).kind
 }
 
 /// Runs a check from `latido.toml`. `user` is the default user for an `exec` check.
 pub(super) fn run_check(check: &Check, hosts: &[String], user: Option<&User>) -> RunResult {
-    let alone = [check.question.text()];
+    let alone = [check.kind.text()];
     let subjects = if is_per_host(check) { hosts } else { &alone };
     let measures = CheckMeasures::default();
-    let ask = |host: &str| measures.ask(&check.for_host(host, None), user);
+    let run = |host: &str| measures.run(&check.for_host(host, None), user);
     let answers =
-        if is_per_host(check) { each_host(hosts, &ask) } else { in_parallel(subjects, &ask) };
+        if is_per_host(check) { each_host(hosts, &run) } else { in_parallel(subjects, &run) };
     let warns = answers.iter().flatten().any(latido_checks::is_warning);
     measures.add_to(RunResult { warns, ..summarize(subjects, &answers) })
 }
@@ -145,11 +145,9 @@ fn in_url(host: &str) -> String {
 }
 
 /// Like [`in_parallel`], but a name that does not resolve counts as a failure of that host.
-fn each_host(hosts: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<CheckResult> {
-    in_parallel(hosts, &|host| match ask(host) {
-        Err(CheckError::NotAsked(why))
-            if latido_platform::host_names::resolve(host, 0).is_err() =>
-        {
+fn each_host(hosts: &[String], run: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<CheckResult> {
+    in_parallel(hosts, &|host| match run(host) {
+        Err(CheckError::NotRun(why)) if latido_platform::host_names::resolve(host, 0).is_err() => {
             bad(why)
         }
         answer => answer,
@@ -159,14 +157,14 @@ fn each_host(hosts: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Ve
 /// Checks the subjects concurrently, so that one that hangs does not delay the others.
 fn in_parallel(
     subjects: &[String],
-    ask: &(dyn Fn(&str) -> CheckResult + Sync),
+    run: &(dyn Fn(&str) -> CheckResult + Sync),
 ) -> Vec<CheckResult> {
     let (next, answers) =
         (AtomicUsize::new(0), Mutex::new(vec![Ok(Message::default()); subjects.len()]));
     let work = || {
         loop {
             let at = next.fetch_add(1, Ordering::Relaxed);
-            let Some(answer) = subjects.get(at).map(|subject| ask(subject)) else { return };
+            let Some(answer) = subjects.get(at).map(|subject| run(subject)) else { return };
             lock(&answers)[at] = answer;
         }
     };

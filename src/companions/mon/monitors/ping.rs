@@ -14,7 +14,7 @@ const NO_ADDRESS: i32 = 2;
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Pings the hosts. With `any`, a reply from one host is enough, however slow.
-pub(super) fn ask(
+pub(super) fn run(
     call: &BuiltinCall,
     (any, slowest): (bool, Option<Duration>),
     hosts: &[String],

@@ -22,16 +22,16 @@ const WONT: u8 = 252;
 const DO: u8 = 253;
 const DONT: u8 = 254;
 
-pub(super) fn ask(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> CheckResult {
+pub(super) fn run(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> CheckResult {
     let Builtin { port, timeout, .. } = *builtin;
     let (server, limit) = ((host, port), CheckLimit::within(timeout));
-    let run_check = |question| measures.ask(&Check { timeout, ..Check::new(question) }, None);
+    let run_check = |kind| measures.run(&Check { timeout, ..Check::new(kind) }, None);
     match &builtin.monitor {
         MonitorKind::Greeting(protocol @ (Protocol::Ssh | Protocol::Ntp)) => {
             run_check(CheckKind::Service { protocol: *protocol, host: host.to_owned(), port })
         }
         MonitorKind::Greeting(protocol) => {
-            measures.timed(&|| dialogues::ask(*protocol, server, limit))
+            measures.timed(&|| dialogues::run(*protocol, server, limit))
         }
         MonitorKind::Https(path) => {
             let url = format!("https://{}:{port}{path}", in_url(host));
@@ -44,21 +44,21 @@ pub(super) fn ask(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> Ch
             let site = in_url(host);
             let request =
                 format!("GET {path} HTTP/1.0\r\nHost: {site}\r\nUser-Agent: {agent}\r\n\r\n");
-            let ask =
+            let run =
                 || Dialogue::open(server, limit).map(|dialogue| (dialogue, request.as_bytes()));
             match pattern {
-                Some(pattern) => page(ask(), pattern, measures),
-                None => status(ask()?),
+                Some(pattern) => page(run(), pattern, measures),
+                None => status(run()?),
             }
         }
         MonitorKind::Telnet(prompt) => telnet(server, prompt, limit, measures),
         MonitorKind::Echo { datagrams, slowest } => echo(server, (*datagrams, *slowest), timeout),
-        _ => Err(CheckError::NotAsked(msg!(monitor_no_host))),
+        _ => Err(CheckError::NotRun(msg!(monitor_no_host))),
     }
 }
 
 fn compile(pattern: &str, flags: &str) -> Result<PerlRegex, CheckError> {
-    let none = || CheckError::NotAsked(msg!(monitor_bad_pattern, pattern));
+    let none = || CheckError::NotRun(msg!(monitor_bad_pattern, pattern));
     PerlRegex::new(pattern, flags).map_err(|_| none())
 }
 

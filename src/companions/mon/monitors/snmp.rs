@@ -21,7 +21,7 @@ const SEQUENCE: u8 = 0x30;
 const GET_NEXT: u8 = 0xa1;
 const RESPONSE: u8 = 0xa2;
 
-pub(super) fn ask(agent: (&str, u16), community: &str, limit: CheckLimit) -> CheckResult {
+pub(super) fn run(agent: (&str, u16), community: &str, limit: CheckLimit) -> CheckResult {
     let (mut name, mut wrong) = (MESSAGES.to_vec(), Vec::new());
     for row in 0..ROWS_MAX {
         // The first byte makes the request id positive and its encoding minimal.

@@ -76,7 +76,7 @@ pub(super) struct Scheduler {
     /// Maximum number of history lines returned to mon's clients.
     pub(super) history_length: usize,
     /// Current problems by subject, each with its expiry in monotonic seconds.
-    troubles: BTreeMap<String, (Message, u64)>,
+    problems: BTreeMap<String, (Message, u64)>,
     rng: u64,
 }
 
@@ -143,7 +143,7 @@ impl Scheduler {
             downtimes: Vec::new(),
             failures: VecDeque::new(),
             history_length: 0,
-            troubles: BTreeMap::new(),
+            problems: BTreeMap::new(),
             rng: rng | 1,
         };
         scheduler.set_plan(plan, starting, now);
@@ -176,7 +176,7 @@ impl Scheduler {
         let length = plan.settings.count("histlength").unwrap_or(100);
         self.history_length = usize::try_from(length).unwrap_or(usize::MAX);
         self.plan = Arc::new(plan);
-        self.troubles
+        self.problems
             .retain(|about, _| !about.starts_with("monitor") && !about.starts_with("alert"));
         for slot in changed {
             self.slots[slot].next = None;
@@ -205,14 +205,14 @@ impl Scheduler {
         // Sanitise and shorten the text: it may quote a file, and must fit into an engine request.
         let plain = latido_checks::plain(&text);
         let text = if text == &*plain { text } else { plain.into() }.one_line(PROBLEM_MAX);
-        let before = self.troubles.insert(about.to_owned(), (text.clone(), until));
+        let before = self.problems.insert(about.to_owned(), (text.clone(), until));
         if before.is_none_or(|(previous, _)| previous != text) {
             super::watcher::log_line(&text);
         }
     }
 
     pub(super) fn clear_problem(&mut self, about: &str) {
-        self.troubles.remove(about);
+        self.problems.remove(about);
     }
 
     /// A pseudo-random number less than `below` (Marsaglia's xorshift).

@@ -72,7 +72,7 @@ impl Scheduler {
             watches,
             cross_views: cross.collect(),
             history,
-            troubles: messages.add_all(&self.troubles(&self.due_certificates(), now)),
+            problems: messages.add_all(&self.problems(&self.due_certificates(), now)),
             messages,
         }
     }
@@ -88,7 +88,7 @@ impl Scheduler {
         let service = known.of(&self.plan).1;
         let time = |time: u64| Some(time).filter(|time| *time != 0);
         let (health, output) = match record.status {
-            OK => (ServiceHealth::Well, ""),
+            OK => (ServiceHealth::Healthy, ""),
             UNTESTED => (ServiceHealth::Untested, ""),
             _ if record.is_failing() => (ServiceHealth::Failing, record.output.as_str()),
             _ => (ServiceHealth::Unknown, record.output.as_str()),
@@ -161,13 +161,13 @@ impl Scheduler {
     }
 
     /// The current problems. `due` is the result of [`Scheduler::due_certificates`].
-    fn troubles(&self, due: &[(i64, String)], now: &MonTime) -> Vec<Message> {
+    fn problems(&self, due: &[(i64, String)], now: &MonTime) -> Vec<Message> {
         let mut all = Vec::from_iter(self.is_stopped().then(|| msg!(watch_stopped)));
         for node in self.cluster.others().filter(|node| node.is_unreachable(now.monotonic)) {
             let why = node.connect_error.as_ref().map(|(why, _)| why);
             all.push(msg!(watch_peer_unreached, node = node.name, why, port = WATCH_PORT));
         }
-        all.extend(self.troubles.values().take(LISTED_MAX).map(|(text, _)| text.clone()));
+        all.extend(self.problems.values().take(LISTED_MAX).map(|(text, _)| text.clone()));
         let due = due.iter().take(LISTED_MAX);
         all.extend(due.map(|(expires, name)| certificates::warning(name, *expires, now)));
         all
@@ -180,7 +180,7 @@ impl Scheduler {
             self.reported_certificates = self.due_certificates();
         }
         let mut report = self.reported.1.clone();
-        report.troubles = report.messages.add_all(&self.troubles(&self.reported_certificates, now));
+        report.problems = report.messages.add_all(&self.problems(&self.reported_certificates, now));
         if serde_json::to_vec(&report).is_ok_and(|json| json.len() > REPORT_MAX) {
             report.messages = MessageTable::default();
         }

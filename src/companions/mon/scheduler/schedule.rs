@@ -107,7 +107,7 @@ impl Scheduler {
     /// Handles expired timers, and returns the monitors to start.
     pub(crate) fn tick(&mut self, now: &MonTime) -> Vec<MonitorRun> {
         (self.urgent, self.throttled) = (false, false);
-        self.troubles.retain(|_, (_, until)| *until > now.monotonic);
+        self.problems.retain(|_, (_, until)| *until > now.monotonic);
         self.ledger.prune(now);
         self.run_queued_actions(now);
         if std::mem::take(&mut self.ledger.flags_changed) {

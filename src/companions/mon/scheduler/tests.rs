@@ -127,7 +127,7 @@ fn a_node_watches_by_itself_when_the_owners_watcher_is_not_reached() {
     advance(&mut site, 45, true);
     assert_eq!(site.sent.iter().map(|sent| sent.node).collect::<Vec<_>>(), [0, 1]);
     let report = site.schedulers[1].as_mut().expect("it is on").report(&site.now);
-    assert!(report.troubles[0].contains("TCP port 7696"), "{report:?}");
+    assert!(report.problems[0].contains("TCP port 7696"), "{report:?}");
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn a_certificate_that_expires_soon_is_a_problem_and_one_event() {
                     scheduler.certificate_noted(&name, &site.now);
                     events += 1;
                 }
-                problems = scheduler.report(&site.now).troubles;
+                problems = scheduler.report(&site.now).problems;
             }
         }
         (events, problems.concat())
@@ -272,7 +272,7 @@ fn a_report_fits_into_a_request_whatever_is_wrong() {
         let text =
             msg!(watch_not_asked, name = "w/w", why = format!("{number}{}", "\"€".repeat(999)));
         scheduler
-            .troubles
+            .problems
             .insert(number.to_string(), (text.one_line(super::PROBLEM_MAX), u64::MAX));
     }
     let json = serde_json::to_vec(&scheduler.report(&site.now)).expect("plain data");

@@ -28,7 +28,7 @@ pub(super) fn poll(watcher: &Arc<Watcher>) {
     for round in 0_u32.. {
         let (report, shutting_down) =
             watcher.with(|scheduler, now| (scheduler.report(now), scheduler.shutting_down));
-        let request = ControlRequest { watches: Some(report), ..ControlRequest::of(Order::Told) };
+        let request = ControlRequest { watches: Some(report), ..ControlRequest::of(Order::Report) };
         let Some(note) = watcher.request(&request).ok().filter(|_| !shutting_down) else {
             watcher.end()
         };

@@ -90,7 +90,7 @@ struct SyncGroupState {
     owns: bool,
     /// Files awaiting a decision have been reported.
     held_reported: bool,
-    troubles: Vec<Message>,
+    problems: Vec<Message>,
 }
 
 /// This node's role for the files.
@@ -151,7 +151,7 @@ impl SyncGroup {
         let (sync, others, place) = (self.sync.clone(), self.others.clone(), self.place.clone());
         match SyncOutbox::open(sync, others, place, self.recorder.clone(), watch) {
             Ok(outbox) => state.work = SyncMode::Sends(outbox, term),
-            Err(error) => state.troubles.push(msg!(sync_unwatched, group = self.sync.group, error)),
+            Err(error) => state.problems.push(msg!(sync_unwatched, group = self.sync.group, error)),
         }
         state.sends_since = Some(Instant::now());
         let _ = std::fs::remove_file(self.copies());
@@ -165,7 +165,7 @@ impl SyncGroup {
             SyncMode::Receives(.., receiver) => receiver.stop(),
         }
         state.owns = false;
-        state.troubles.clear();
+        state.problems.clear();
     }
 }
 
@@ -343,7 +343,7 @@ impl SyncGroups {
         let waits = |state: &SyncGroupState| match &state.work {
             SyncMode::Nothing | SyncMode::Hindered(_) => true,
             SyncMode::Receives(.., receiver) => !receiver.state().connected,
-            SyncMode::Sends(..) => !state.troubles.is_empty() || !state.owns,
+            SyncMode::Sends(..) => !state.problems.is_empty() || !state.owns,
         };
         self.parts.iter().any(|part| waits(&part.lock()) || lock(&part.counts).created > 0)
     }
@@ -440,7 +440,7 @@ impl SyncGroups {
             Ok(receiver) => state.work = SyncMode::Receives(source.clone(), term, receiver),
             Err(why) => {
                 state.work = SyncMode::Hindered(msg!(sync_not_receiving, owner = source, why));
-                state.troubles = vec![why];
+                state.problems = vec![why];
             }
         }
     }

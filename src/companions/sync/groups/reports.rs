@@ -31,14 +31,14 @@ impl SyncGroups {
                 }
             };
             part.change(|replica| replica.follows = follows && replica.integrity.is_whole());
-            let trouble = match &state.work {
-                SyncMode::Receives(.., receiver) if held => receiver.troubles().pop(),
+            let problem = match &state.work {
+                SyncMode::Receives(.., receiver) if held => receiver.problems().pop(),
                 _ => None,
             };
             state.held_reported &= !follows;
-            if let Some(trouble) = trouble.filter(|_| !state.held_reported) {
+            if let Some(problem) = problem.filter(|_| !state.held_reported) {
                 let group = &part.sync.group;
-                self.note(group, Some(CONFLICT), msg!(labelled, label = group, text = trouble));
+                self.note(group, Some(CONFLICT), msg!(labelled, label = group, text = problem));
                 state.held_reported = true;
             }
         }
@@ -48,15 +48,15 @@ impl SyncGroups {
     pub(crate) fn reports(&self, shared: &[Message]) -> Vec<ControlRequest> {
         let report = |part: &SyncGroup| {
             let state = part.lock();
-            let (role, peers, mut troubles, behind) = match &state.work {
+            let (role, peers, mut problems, behind) = match &state.work {
                 SyncMode::Nothing => (SyncRole::Waits, Vec::new(), Vec::new(), part.old()),
                 SyncMode::Hindered(why) => {
                     (SyncRole::Waits, Vec::new(), Vec::new(), Some(why.clone()))
                 }
                 SyncMode::Sends(outbox, _) => {
-                    let (peers, mut troubles) = (outbox.peers(), outbox.troubles());
-                    troubles.extend(peers.iter().filter_map(|peer| part.lags(&state, peer)));
-                    (SyncRole::Sends, peers, troubles, None)
+                    let (peers, mut problems) = (outbox.peers(), outbox.problems());
+                    problems.extend(peers.iter().filter_map(|peer| part.lags(&state, peer)));
+                    (SyncRole::Sends, peers, problems, None)
                 }
                 SyncMode::Receives(.., receiver) => {
                     // Just after a switchover, the previous owner has the same files as the new
@@ -64,10 +64,10 @@ impl SyncGroups {
                     let same = state.handed.is_some_and(|at| at.elapsed() < part.sync.lag);
                     let same = same && !receiver.state().complete;
                     let behind = receiver.behind(part.sync.lag).filter(|_| !same);
-                    (SyncRole::Receives, vec![receiver.state()], receiver.troubles(), behind)
+                    (SyncRole::Receives, vec![receiver.state()], receiver.problems(), behind)
                 }
             };
-            troubles.extend(state.troubles.iter().cloned().chain(part.recorder.trouble()));
+            problems.extend(state.problems.iter().cloned().chain(part.recorder.problem()));
             let unverified = match &state.work {
                 SyncMode::Nothing => true,
                 SyncMode::Receives(.., receiver) => receiver.is_unverified(part.sync.lag),
@@ -79,11 +79,11 @@ impl SyncGroups {
                 role: role.into(),
                 peers,
                 kept: ConflictStore::of(&part.place, &part.sync).files(),
-                troubles: messages.add_all(troubles.iter().chain(shared)),
+                problems: messages.add_all(problems.iter().chain(shared)),
                 unverified: unverified && behind.is_some(),
                 behind: behind.map(|why| messages.add(&why)),
             });
-            ControlRequest { sync, messages, ..ControlRequest::of(Order::Told) }.fitted()
+            ControlRequest { sync, messages, ..ControlRequest::of(Order::Report) }.fitted()
         };
         self.parts.iter().map(report).collect()
     }

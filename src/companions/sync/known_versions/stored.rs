@@ -9,8 +9,12 @@ use latido_testing::dir_with;
 use std::time::{Duration, UNIX_EPOCH};
 
 const VERSIONS: [&[u8]; 2] = [
-    include_bytes!("../../../../tests/stored/sync-1/0.1.0/sync-shop-beta/had/web-45139975/versions"),
-    include_bytes!("../../../../tests/stored/sync-1/0.4.0/sync-shop-beta/had/web-45139975/versions"),
+    include_bytes!(
+        "../../../../tests/stored/sync-1/0.1.0/sync-shop-beta/had/web-45139975/versions"
+    ),
+    include_bytes!(
+        "../../../../tests/stored/sync-1/0.4.0/sync-shop-beta/had/web-45139975/versions"
+    ),
 ];
 const KEYS: [(&[u8], &str); 2] = [
     (

@@ -176,7 +176,7 @@ impl OwnerFiles for Cutter<'_> {
         state.waker.iter().for_each(|waker| waker.set());
         self.outbox.changed.notify_all();
         // If the watch has failed (which is reported), only comparisons find changes.
-        while state.polls.done < wanted && state.trouble.is_none() {
+        while state.polls.done < wanted && state.problem.is_none() {
             if state.closed || Instant::now() >= end {
                 return None;
             }

@@ -86,7 +86,7 @@ struct OutboxState {
     /// backup.
     evaluated: WatchedDirs,
     /// Why the watch failed.
-    trouble: Option<Message>,
+    problem: Option<Message>,
     /// Sequence number of the latest change.
     sequence: u64,
     /// Changes up to this sequence number are sent immediately.
@@ -129,7 +129,7 @@ struct OutboxPeer {
     /// The receiver's unanswered request for a cut.
     request: Option<CutRequest>,
     complete: bool,
-    trouble: Option<Message>,
+    problem: Option<Message>,
     /// The session number, connection and start time; `None` if disconnected.
     session: Option<(u64, UnixStream, Instant)>,
     /// Whether the receiver's release keeps a generation record, and the last generation that the
@@ -249,7 +249,7 @@ impl SyncOutbox {
 
     fn known_unfit(&self) -> Option<Message> {
         let group = &self.sync.group;
-        self.sources.trouble().or_else(|| {
+        self.sources.problem().or_else(|| {
             if self.lock().suspect_since.is_some() {
                 return Some(msg!(sync_source_emptied, group));
             }
@@ -303,21 +303,21 @@ impl SyncOutbox {
     }
 
     /// Problems that need attention, each with its remedy.
-    pub(super) fn troubles(&self) -> Vec<Message> {
+    pub(super) fn problems(&self) -> Vec<Message> {
         let unfit = self.known_unfit().filter(|_| !self.lock().filling);
-        let mut troubles: Vec<Message> =
+        let mut problems: Vec<Message> =
             unfit.into_iter().chain(self.sources.unwritable()).collect();
         let state = self.lock();
-        troubles.extend(state.trouble.clone());
+        problems.extend(state.problem.clone());
         if let Some(coverage) = state.coverage.filter(|coverage| coverage.unwatched > 0) {
-            troubles.push(self.unwatched(coverage));
+            problems.push(self.unwatched(coverage));
         }
         let describe = |(node, peer): (&String, &OutboxPeer)| {
-            Some(msg!(labelled, label = node, text = peer.trouble.as_ref()?))
+            Some(msg!(labelled, label = node, text = peer.problem.as_ref()?))
         };
-        troubles.extend(state.peers.iter().filter_map(describe));
-        troubles.extend_from_slice(&state.hazards.warnings);
-        troubles
+        problems.extend(state.peers.iter().filter_map(describe));
+        problems.extend_from_slice(&state.hazards.warnings);
+        problems
     }
 
     fn unwatched(&self, Coverage { directories, unwatched, .. }: Coverage) -> Message {
@@ -353,7 +353,7 @@ impl SyncOutbox {
             });
             let mut state = self.lock();
             (state.waker, state.filling) = (None, false);
-            state.trouble = failed.err().map(|error| msg!(sync_cannot_watch, error));
+            state.problem = failed.err().map(|error| msg!(sync_cannot_watch, error));
             let end = Instant::now() + AGAIN;
             while !state.closed && Instant::now() < end {
                 state = self.wait(state, AGAIN);
@@ -384,7 +384,7 @@ impl SyncOutbox {
     fn follow(&self, mut changes: FsWatcher) -> io::Result<()> {
         let mut state = self.lock();
         (state.waker, state.evaluated) = (Some(changes.waker()), changes.dirs());
-        state.trouble = None;
+        state.problem = None;
         // Receivers that connected earlier have missed changes.
         state.lose();
         // After a takeover the old owner may be down for days. Track its backlog too.

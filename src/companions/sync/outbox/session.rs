@@ -34,7 +34,7 @@ const TICK: Duration = Duration::from_millis(10);
 /// The number of versions recorded in one write.
 const NOTED: usize = 4096;
 /// Maximum length of a problem reported by a receiver, in characters.
-const TROUBLE_MAX: usize = 500;
+const PROBLEM_MAX: usize = 500;
 
 /// The reason for the next message to a receiver.
 enum SessionStep {
@@ -75,7 +75,7 @@ impl SyncOutbox {
         }
         // A receiver of a release without records may have better files than a damaged copy.
         let compared = hello.replica.is_some() || own.integrity != Integrity::Damaged;
-        if own.integrity != Integrity::Complete && compared && self.sources.trouble().is_none() {
+        if own.integrity != Integrity::Complete && compared && self.sources.problem().is_none() {
             self.accept(|replica| replica.accept(new_epoch()));
         }
         self.unfit()
@@ -329,9 +329,9 @@ impl SyncOutbox {
     ) -> bool {
         let mut state = self.lock();
         let Some(peer) = state.current(node, session) else { return false };
-        if let Some(trouble) = report.trouble {
-            let trouble = report.messages.get(&trouble).one_line(TROUBLE_MAX);
-            peer.trouble = Some(trouble).filter(|trouble| !trouble.is_empty());
+        if let Some(problem) = report.problem {
+            let problem = report.messages.get(&problem).one_line(PROBLEM_MAX);
+            peer.problem = Some(problem).filter(|problem| !problem.is_empty());
         }
         peer.backlog.progressed(report.left);
         peer.request = report.request.or(peer.request);
@@ -482,7 +482,7 @@ impl OutboxState {
     fn leave(&mut self, node: &str, session: u64) {
         if let Some(peer) = self.current(node, session) {
             peer.session = None;
-            peer.trouble = None;
+            peer.problem = None;
         }
     }
 }

@@ -40,14 +40,14 @@ impl SourceDirs {
     }
 
     /// Why nothing may be sent, with the fix; `None`: everything is present.
-    pub(super) fn trouble(&self) -> Option<Message> {
+    pub(super) fn problem(&self) -> Option<Message> {
         let mut places = lock(&self.0);
-        places.iter_mut().find_map(|it| it.trouble(&self.1))
+        places.iter_mut().find_map(|it| it.problem(&self.1))
     }
 
     /// What kind of replacement, if any, the source directories have undergone.
     pub(super) fn replacement(&self) -> Replacement {
-        if self.trouble().is_some() {
+        if self.problem().is_some() {
             return Replacement::Missing;
         }
         let places = lock(&self.0);
@@ -97,7 +97,7 @@ impl SourceDir {
         }
     }
 
-    fn trouble(&mut self, recorder: &RecordWriter) -> Option<Message> {
+    fn problem(&mut self, recorder: &RecordWriter) -> Option<Message> {
         let SourceDir { path, mount, below, .. } = self;
         let path = path.as_path();
         let now = mount_of(path);

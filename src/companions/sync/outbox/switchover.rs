@@ -45,7 +45,7 @@ impl SyncOutbox {
                 if follows.zip(upto).is_some_and(|(peer, upto)| peer.has_all(upto)) {
                     break;
                 }
-                let session = peer.filter(|peer| peer.trouble.is_none());
+                let session = peer.filter(|peer| peer.problem.is_none());
                 match session.and_then(|peer| peer.session.as_ref()) {
                     Some((.., since)) if since.elapsed() >= QUICK => connected = Instant::now(),
                     _ => {}
@@ -83,7 +83,7 @@ impl SyncOutbox {
         };
         // Do not wait for a third node's initial copy.
         let helps = |peer: &OutboxPeer| {
-            peer.session.is_some() && !peer.is_silent && peer.complete && peer.trouble.is_none()
+            peer.session.is_some() && !peer.is_silent && peer.complete && peer.problem.is_none()
         };
         while state.peers.values().any(|peer| helps(peer) && !has_all(peer))
             && !(given_up() || state.closed || Instant::now() >= end)
@@ -153,10 +153,10 @@ impl OutboxState {
             1 => format!("{node} is missing one file ({kib} KiB)"),
             _ => format!("{node} is missing {files} files ({kib} KiB)"),
         };
-        match (&peer.session, &peer.trouble) {
+        match (&peer.session, &peer.problem) {
             (None, _) if files == 0 => format!("{node} is not connected"),
             (None, _) => format!("{lack}; it is not connected"),
-            (_, Some(trouble)) => format!("{lack}; {trouble}"),
+            (_, Some(problem)) => format!("{lack}; {problem}"),
             _ if !peer.complete => format!("{lack}; its full comparison has not finished"),
             _ => lack,
         }

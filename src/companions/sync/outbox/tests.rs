@@ -302,10 +302,10 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
         });
         assert!(outbox.flush(SOON, &|| true).is_err(), "given up");
         nas.send_line(&ReceiverReport {
-            trouble: Some("its disk is full".into()),
+            problem: Some("its disk is full".into()),
             ..ReceiverReport::default()
         });
-        until(|| outbox.troubles() == ["nas: its disk is full"]);
+        until(|| outbox.problems() == ["nas: its disk is full"]);
         // A disconnected receiver is not waited for, and its backlog grows.
         drop(nas);
         until(|| outbox.peers().iter().any(|peer| !peer.connected));
@@ -378,9 +378,9 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
         let (_, welcome) = Receiver::connect(&outbox, "pi");
         let refused = welcome.refused.expect("refused");
         assert!(refused.contains("does not exist"), "{refused}");
-        assert_eq!(outbox.troubles(), [&*refused]);
+        assert_eq!(outbox.problems(), [&*refused]);
         fs::rename(ground.path("away"), ground.path("www")).expect("renamed");
-        until(|| outbox.troubles().is_empty());
+        until(|| outbox.problems().is_empty());
         Receiver::new(&outbox, "pi");
     });
 }
@@ -649,7 +649,7 @@ mod as_root {
             let (_, welcome) = Receiver::connect(&outbox, "pi");
             let refused = welcome.refused.expect("refused");
             assert!(refused.contains(&format!("`mount {}`", disk.display())), "{refused}");
-            assert_eq!(outbox.troubles(), [&*refused]);
+            assert_eq!(outbox.problems(), [&*refused]);
             // With the directory removed and an administrator's confirmation, the loss is intended.
             fs::remove_dir(&disk).expect("removed");
             outbox.accept(|replica| replica.choose(2, 0));

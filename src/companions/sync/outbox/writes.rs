@@ -265,7 +265,7 @@ impl SyncOutbox {
             if is_due {
                 changes.verify_at = now + LATER;
             }
-            if !is_due || self.sources.trouble().is_none() {
+            if !is_due || self.sources.problem().is_none() {
                 return;
             }
         }

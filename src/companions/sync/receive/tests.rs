@@ -152,7 +152,7 @@ fn nothing_is_lost_where_nothing_can_be_kept() {
     fs::write(rig.here.join("mine"), vec![b'm'; 2 << 20]).expect("written");
     fs::write(rig.there.join("mine"), "other").expect("written");
     let receiver = rig.receive();
-    until("it is told", || receiver.troubles().iter().any(|it| it.contains("kept_mib = 1")));
+    until("it is told", || receiver.problems().iter().any(|it| it.contains("kept_mib = 1")));
     receiver.stop();
     assert_eq!(fs::metadata(rig.here.join("mine")).expect("there").len(), 2 << 20);
     assert_eq!(rig.kept(), []);
@@ -195,7 +195,7 @@ fn other_directories_and_refusals_are_reported() {
     rig.sync.exclude.clear();
     let receiver = rig.receive();
     let why =
-        || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
+        || lock(&receiver.shared.state).problems(Instant::now() + Duration::from_secs(60), false);
     until("it is told", || why().iter().any(|text| text.contains("`exclude` in [[sync]]")));
     receiver.stop();
     let nowhere = OwnerLink {
@@ -206,7 +206,7 @@ fn other_directories_and_refusals_are_reported() {
     };
     let receiver = rig.receive_from(nowhere);
     let why =
-        || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
+        || lock(&receiver.shared.state).problems(Instant::now() + Duration::from_secs(60), false);
     until("it is told", || why().iter().any(|text| text.contains("apt install openssh-client")));
     assert!(receiver.behind(Duration::from_secs(60)).is_some());
 }
@@ -223,7 +223,7 @@ fn nothing_is_taken_from_an_ownership_that_is_over() {
         yields: false,
     });
     let why =
-        || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
+        || lock(&receiver.shared.state).problems(Instant::now() + Duration::from_secs(60), false);
     let old = "it is sending with term 7, but the current term is 8";
     until("it is told", || why().iter().any(|text| text.contains(old)));
     assert!(receiver.behind(Duration::from_secs(60)).is_some());

@@ -22,7 +22,7 @@ use super::notify::clean;
 use super::state::WebState;
 use latido_api::history::Record;
 use latido_api::report::Report;
-use latido_api::{ControlReply, ControlRequest, DeskReport, Order};
+use latido_api::{ControlReply, ControlRequest, Order, WebReport};
 use latido_config::Ddns;
 use latido_core::io::Phase;
 use latido_messages::{Message, msg};
@@ -46,7 +46,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(30);
 const ADDRESS_GRACE: Duration = Duration::from_secs(120);
 
 /// Maximum length of all problems together, in bytes.
-const TROUBLES_MAX: usize = 560;
+const PROBLEMS_MAX: usize = 560;
 /// The engine's limit for the text of an event, in characters.
 const EVENT_MAX: usize = 600;
 /// Interval for rereading the password files after a refusal.
@@ -76,17 +76,17 @@ pub struct NameReport {
     /// The addresses in the last successful update.
     pub addresses: Vec<IpAddr>,
     /// The time since that update, if there was one.
-    pub told: Option<Duration>,
+    pub updated: Option<Duration>,
     /// The addresses of the pending update, if any.
     pub wanted: Vec<IpAddr>,
     /// How long the pending update is delayed by rate limiting.
     pub waits: Option<Duration>,
     /// The current error, with its remedy.
-    pub trouble: Option<String>,
+    pub problem: Option<String>,
 }
 
 /// The saved state of all configured names.
-pub fn names_told(settings: &DeskReport) -> Vec<NameReport> {
+pub fn name_reports(settings: &WebReport) -> Vec<NameReport> {
     let names = DdnsState::new(settings);
     let (tables, ledger) = (names.tables(), lock(&names.ledger));
     let all = tables.iter().flat_map(|table| &table.names);
@@ -101,18 +101,18 @@ struct DdnsTable {
 }
 
 impl DdnsTable {
-    fn all(settings: &DeskReport) -> Vec<Arc<DdnsTable>> {
+    fn all(settings: &WebReport) -> Vec<Arc<DdnsTable>> {
         let key = settings.keys.first().map(|(_, key)| *key).unwrap_or_default();
         let table = |ddns: &Ddns| DdnsTable {
             names: ddns.names.iter().map(|name| DdnsName::new(ddns, name, &key)).collect(),
             ddns: ddns.clone(),
         };
-        settings.desk.ddns.iter().map(table).map(Arc::new).collect()
+        settings.web.ddns.iter().map(table).map(Arc::new).collect()
     }
 }
 
 impl DdnsState {
-    pub(super) fn new(settings: &DeskReport) -> DdnsState {
+    pub(super) fn new(settings: &WebReport) -> DdnsState {
         let ledger = state::file(&settings.place).load().unwrap_or_default();
         DdnsState {
             tables: Mutex::new(DdnsTable::all(settings)),
@@ -163,17 +163,17 @@ impl DdnsState {
     }
 
     /// All current problems in one line.
-    fn troubles(&self) -> Message {
+    fn problems(&self) -> Message {
         let tables = self.tables();
         let mut all: Vec<Message> = lock(&self.unknown).values().cloned().collect();
         let ledger = lock(&self.ledger);
         let names = tables.iter().flat_map(|table| &table.names);
-        all.extend(names.filter_map(|name| ledger.trouble(name)));
+        all.extend(names.filter_map(|name| ledger.problem(name)));
         // Omit whole problems instead of truncating, because each ends with its remedy.
         let mut length = 0;
         let too_long = all.iter().position(|one| {
             length += one.len() + "; ".len();
-            length > TROUBLES_MAX
+            length > PROBLEMS_MAX
         });
         let more = all.split_off(too_long.map_or(all.len(), |index| index.max(1))).len();
         all.extend((more > 0).then(|| msg!(ddns_more, more)));
@@ -217,7 +217,7 @@ async fn reload_passwords(web: &WebState) {
         tables.iter().flat_map(|table| &table.names).any(|name| ledger.is_refused(name))
     };
     if is_refused
-        && let Ok(settings) = web.engine.ask::<DeskReport>(&engine_requests::request()).await
+        && let Ok(settings) = web.engine.ask::<WebReport>(&engine_requests::request()).await
     {
         let new = DdnsTable::all(&settings);
         // Ignore added or removed tables: such a change restarts the companion.
@@ -389,16 +389,16 @@ fn runs(report: &Report, group: &str, node: &str) -> bool {
 /// Reports the problems to the engine if they have changed.
 async fn report_problems(web: &WebState) {
     let mut reported = web.names.reported.lock().await;
-    let troubles = web.names.troubles();
-    if *reported == troubles {
+    let problems = web.names.problems();
+    if *reported == problems {
         return;
     }
-    let (cause, text) = match troubles.is_empty() {
+    let (cause, text) = match problems.is_empty() {
         true => ("working", msg!(ddns_working)),
-        false => ("failing", troubles.clone()),
+        false => ("failing", problems.clone()),
     };
     note(web, None, cause, text).await;
-    *reported = troubles;
+    *reported = problems;
 }
 
 /// Records a `name` event in the history.

@@ -89,8 +89,9 @@ struct DdnsEntry {
     /// The [`DdnsName::login_hash`] that the provider refused, and when.
     refused: Option<(String, f64)>,
     /// The problem to report.
-    trouble: Option<String>,
-    /// The message id and arguments of `trouble`.
+    #[serde(rename = "trouble")]
+    problem: Option<String>,
+    /// The message id and arguments of `problem`.
     message: Option<MessageSource>,
     /// The detected public addresses. If there are none, `unknown` has the reason.
     wanted: Vec<IpAddr>,
@@ -233,7 +234,7 @@ impl DdnsLedger {
                 (entry.confirmed, entry.by_peer) = (true, false);
                 entry.repeats = entry.repeats.saturating_add(1);
                 (entry.next, entry.failures) = (0.0, 0);
-                (entry.refused, entry.trouble, entry.last) = (None, None, None);
+                (entry.refused, entry.problem, entry.last) = (None, None, None);
             }
             Err(DdnsError::Later { why, pause }) => {
                 // Treat the record as uncertain: the provider may have applied the update anyway.
@@ -244,12 +245,12 @@ impl DdnsLedger {
                 entry.next = now + pause.map_or(usual, |pause| pause.as_secs_f64().min(DELAY_MAX));
                 // Isolated failures are not reported.
                 if pause.is_some() || entry.failures > 2 {
-                    entry.set_trouble(msg!(labelled, label = name.name, text = why));
+                    entry.set_problem(msg!(labelled, label = name.name, text = why));
                 }
             }
             Err(DdnsError::Refused(why)) => {
                 entry.refused = Some((name.login_hash.clone(), now));
-                entry.set_trouble(msg!(ddns_needs_fix, name = name.name, why));
+                entry.set_problem(msg!(ddns_needs_fix, name = name.name, why));
             }
         }
     }
@@ -261,11 +262,11 @@ impl DdnsLedger {
         let waits = is_late && !self.is_refused(name);
         NameReport {
             name: name.name.clone(),
-            told: (!entry.addresses.is_empty()).then(|| seconds(now - entry.at)),
+            updated: (!entry.addresses.is_empty()).then(|| seconds(now - entry.at)),
             waits: waits.then(|| seconds(entry.remaining_delay(now))),
             wanted: if is_late { entry.wanted } else { Vec::new() },
             addresses: entry.addresses,
-            trouble: entry.trouble.or(entry.last).or(entry.unknown),
+            problem: entry.problem.or(entry.last).or(entry.unknown),
         }
     }
 
@@ -276,13 +277,13 @@ impl DdnsLedger {
         (entry.wanted, entry.unknown, entry.last) = (Vec::new(), None, None);
         let is_refused =
             entry.refused.as_ref().is_some_and(|(login_hash, _)| !login_hash.is_empty());
-        !is_refused && entry.trouble.take().is_some()
+        !is_refused && entry.problem.take().is_some()
     }
 
     /// The problem to report for a name.
-    pub(super) fn trouble(&self, name: &DdnsName) -> Option<Message> {
+    pub(super) fn problem(&self, name: &DdnsName) -> Option<Message> {
         let entry = self.names.get(&name.id)?;
-        Some(Message::from_parts(entry.trouble.as_ref()?, entry.message.as_ref()))
+        Some(Message::from_parts(entry.problem.as_ref()?, entry.message.as_ref()))
     }
 
     /// The state to share with the peers.
@@ -290,7 +291,7 @@ impl DdnsLedger {
         let entry = self.names.get(&name.id)?;
         let refused = entry.refused.as_ref();
         let is_refused = refused.is_some_and(|(login_hash, _)| !login_hash.is_empty());
-        let why = entry.trouble.clone().filter(|_| is_refused);
+        let why = entry.problem.clone().filter(|_| is_refused);
         Some(SentUpdate {
             id: name.id.clone(),
             addresses: entry.addresses.clone(),
@@ -324,7 +325,7 @@ impl DdnsLedger {
             // The provider's rate limit applies to all nodes together.
             entry.asked.retain(|asked| (0.0..HOUR).contains(&(at - asked)));
             entry.asked.push(at);
-            (entry.refused, entry.trouble, changed) = (None, None, true);
+            (entry.refused, entry.problem, changed) = (None, None, true);
             entry.doubted = entry.doubted.filter(|doubted| is_newer(*doubted, at));
         }
         entry.confirmed |= !sent.unconfirmed && sent.addresses == entry.addresses;
@@ -338,7 +339,7 @@ impl DdnsLedger {
             let known = entry.refused.as_ref().map_or(entry.at, |(_, at)| *at);
             if is_newer(at, known) {
                 entry.refused = Some((login_hash.clone(), at));
-                (entry.trouble, changed) = (sent.why.clone(), true);
+                (entry.problem, changed) = (sent.why.clone(), true);
                 entry.message.clone_from(&sent.message);
             }
         }
@@ -347,8 +348,8 @@ impl DdnsLedger {
 }
 
 impl DdnsEntry {
-    fn set_trouble(&mut self, why: Message) {
-        (self.message, self.trouble) = (why.source().cloned(), Some(why.into()));
+    fn set_problem(&mut self, why: Message) {
+        (self.message, self.problem) = (why.source().cloned(), Some(why.into()));
     }
 
     /// Seconds until the next update is allowed.
@@ -418,7 +419,7 @@ mod tests {
         ledger.record_result(&name, &ip(9), Ok(()), 1010.0);
         assert_eq!(ledger.report(&name, 1011.0).waits, None);
         ledger.set_wanted(&name, &[], Some("no page answers"));
-        assert_eq!(ledger.report(&name, 1012.0).trouble.as_deref(), Some("no page answers"));
+        assert_eq!(ledger.report(&name, 1012.0).problem.as_deref(), Some("no page answers"));
     }
 
     #[test]
@@ -436,7 +437,7 @@ mod tests {
             "that is no news"
         );
         assert!(!laptop.is_due(&wrong, &ip(2), 5030.0));
-        assert!(laptop.trouble(&wrong).is_some_and(|why| why.contains("badauth")));
+        assert!(laptop.problem(&wrong).is_some_and(|why| why.contains("badauth")));
 
         laptop.reset_failures(5040.0);
         assert!(laptop.is_due(&wrong, &ip(2), 5041.0));
@@ -448,7 +449,7 @@ mod tests {
             pi.merge_peer_state(&wrong, &peer_report(&laptop, 5046.0), 1046.0),
             "it counts on both"
         );
-        assert!(pi.is_due(&wrong, &ip(1), 1047.0) && pi.trouble(&wrong).is_none());
+        assert!(pi.is_due(&wrong, &ip(1), 1047.0) && pi.problem(&wrong).is_none());
 
         laptop.record_result(&wrong, &ip(2), Ok(()), 5050.0);
         pi.merge_peer_state(&wrong, &peer_report(&laptop, 5050.0), 1050.0);
@@ -569,14 +570,14 @@ mod tests {
         let (mut ledger, name) = (DdnsLedger::default(), name("x"));
         ledger.record_result(&name, &ip(1), Err(DdnsError::after(30, "911")), 1000.0);
         assert!(!ledger.is_due(&name, &ip(1), 2799.0) && ledger.is_due(&name, &ip(1), 2800.0));
-        assert!(ledger.trouble(&name).is_some());
+        assert!(ledger.problem(&name).is_some());
         assert!(
-            ledger.release(&name) && ledger.trouble(&name).is_none(),
+            ledger.release(&name) && ledger.problem(&name).is_none(),
             "another node tells it now"
         );
         // A single failure may be just a restart of the server.
         let mut ledger = DdnsLedger::default();
         ledger.record_result(&name, &ip(1), Err(DdnsError::later("no answer")), 1000.0);
-        assert!(ledger.trouble(&name).is_none() && ledger.is_due(&name, &ip(1), 1010.0));
+        assert!(ledger.problem(&name).is_none() && ledger.is_due(&name, &ip(1), 1010.0));
     }
 }

@@ -2,7 +2,7 @@
 use super::{MetricsWriter, balance, services, witness};
 use crate::engine::EngineClient;
 use crate::state::WebState;
-use latido_api::DeskReport;
+use latido_api::WebReport;
 use latido_testing::assert_generated;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -51,12 +51,12 @@ async fn the_generated_metrics_of_a_node_are_current() {
     // The engine's end is closed, so each request to it fails at once.
     let (connection, _) = UnixStream::pair().expect("a socket");
     let (engine, _events) = EngineClient::connect(connection).expect("a connection");
-    let settings = DeskReport {
+    let settings = WebReport {
         node: "pi".to_owned(),
         nodes: vec!["pi".to_owned(), "laptop".to_owned()],
         place: "/nonexistent".into(),
         watches: true,
-        ..DeskReport::default()
+        ..WebReport::default()
     };
     let web = WebState::new(settings, engine);
     web.set_status(typed(status()));

@@ -42,9 +42,9 @@ pub(super) fn resources(out: &mut MetricsWriter, report: &Report) {
 /// Writes check metrics for the groups that this node owns; its other results are stale.
 pub(super) fn checks(out: &mut MetricsWriter, report: &Report) {
     type Value = fn(&ResourceReport, &CheckReport) -> Option<f64>;
-    const WELL: &str = "latido_check_well";
+    const PASSED: &str = "latido_check_well";
     let families: [(&str, &str, Value); 3] = [
-        (WELL, "Whether a check passes.", |one, check| Some(flag(passes(one, check)))),
+        (PASSED, "Whether a check passes.", |one, check| Some(flag(passes(one, check)))),
         ("latido_check_response_seconds", "Response time of the last check.", |one, check| {
             last_seconds(&check.times_us).filter(|_| passes(one, check))
         }),
@@ -61,7 +61,7 @@ pub(super) fn checks(out: &mut MetricsWriter, report: &Report) {
             for (number, check) in one.checks.iter().enumerate().filter(|_| is_ours) {
                 let number = number.to_string();
                 let mut labels = [labels, &[("check", &number)]].concat();
-                labels.extend((name != WELL).then_some(("question", check.question.as_str())));
+                labels.extend((name != PASSED).then_some(("question", check.kind.as_str())));
                 value(one, check).into_iter().for_each(|value| out.put(name, &labels, value));
             }
         });

@@ -19,7 +19,7 @@ pub(super) use latido_incidents::notify::{ChannelReport, clean};
 use super::clock::LedgerClock;
 use super::http::HttpError;
 use super::state::WebState;
-use latido_api::DeskReport;
+use latido_api::WebReport;
 use latido_api::report::Report;
 use latido_config::{Durability, NotifyMethod, StateFile};
 use latido_incidents::notify::{
@@ -58,10 +58,10 @@ fn store(directory: &Path) -> StateFile<IncidentLog> {
 }
 
 impl SharedNotifier {
-    pub(super) fn new(settings: &DeskReport) -> SharedNotifier {
-        let DeskReport { cluster, node, nodes, place, desk, .. } = settings;
+    pub(super) fn new(settings: &WebReport) -> SharedNotifier {
+        let WebReport { cluster, node, nodes, place, web, .. } = settings;
         let (ledger, channels) =
-            (store(place).load().unwrap_or_default(), channels::all(&desk.notify));
+            (store(place).load().unwrap_or_default(), channels::all(&web.notify));
         SharedNotifier {
             directory: place.clone(),
             clock: LedgerClock::after(ledger.written),
@@ -111,10 +111,10 @@ impl SharedNotifier {
     async fn with_current_secrets(&self, web: &WebState, channel: &NotifyChannel) -> NotifyChannel {
         let request = super::engine_requests::request();
         let settings =
-            tokio::time::timeout(RELOAD_TIMEOUT, web.engine.ask::<DeskReport>(&request)).await;
+            tokio::time::timeout(RELOAD_TIMEOUT, web.engine.ask::<WebReport>(&request)).await;
         let present = settings.ok().and_then(Result::ok).and_then(|settings| {
             let index = self.channels.iter().position(|one| one.id == channel.id)?;
-            channels::all(&settings.desk.notify).into_iter().nth(index)
+            channels::all(&settings.web.notify).into_iter().nth(index)
         });
         // Keep the old channel if another took its place: such a change restarts the companion.
         let present = present.filter(|one| one.label == channel.label);

@@ -8,7 +8,7 @@ use maud::{Markup, html};
 
 pub(super) fn section(view: &View, language: Language, groups: &[GroupView]) -> Markup {
     let checks = groups.iter().flat_map(|group| group.resources).flat_map(|one| &one.checks);
-    let checks = checks.filter_map(|it| Some((it.certificate_expires?, it.question.clone())));
+    let checks = checks.filter_map(|it| Some((it.certificate_expires?, it.kind.clone())));
     let own = view.certificate_expires.map(|at| (at, say!(language, page_this_page)));
     let mut all: Vec<(i64, String)> = checks.chain(own).collect();
     all.sort();

@@ -44,7 +44,7 @@ fn parts(view: &View, language: Language, serving: &GroupView, number: usize) ->
     let known = |one: &&ResourceReport| {
         view.user.is_some() || !one.watched_by.is_empty() || !one.checks.is_empty()
     };
-    let troubled = |one: &&ResourceReport| label_of(one).is_some() || one.restarts > 0;
+    let has_problem = |one: &&ResourceReport| label_of(one).is_some() || one.restarts > 0;
     let all = || serving.resources.iter();
     html! {
         @if all().any(|one| known(&one)) {
@@ -61,9 +61,9 @@ fn parts(view: &View, language: Language, serving: &GroupView, number: usize) ->
         @for why in placement::explanations(serving.group) {
             p.soft { (render_message(&why, language)) }
         }
-        @if all().any(|one| troubled(&one)) {
-            ul.parts { @for one in all().filter(troubled) {
-                (trouble(view, language, serving, one))
+        @if all().any(|one| has_problem(&one)) {
+            ul.parts { @for one in all().filter(has_problem) {
+                (problem(view, language, serving, one))
             } }
         }
     }
@@ -107,7 +107,7 @@ fn volumes(view: &View, language: Language, serving: &GroupView) -> Markup {
 fn charts(language: Language, serving: &GroupView) -> Markup {
     let checks = serving.resources.iter().flat_map(|resource| &resource.checks);
     html! { @for check in checks.filter(|check| !check.times_us.is_empty()) {
-        p.soft { (chart::response_times(&check.times_us, language)) " " (check.question) }
+        p.soft { (chart::response_times(&check.times_us, language)) " " (check.kind) }
     } }
 }
 
@@ -129,7 +129,7 @@ fn details(view: &View, language: Language, serving: &GroupView, one: &ResourceR
 }
 
 /// A resource's current failure or recent restarts.
-fn trouble(view: &View, language: Language, serving: &GroupView, one: &ResourceReport) -> Markup {
+fn problem(view: &View, language: Language, serving: &GroupView, one: &ResourceReport) -> Markup {
     let label = label_of(one);
     let why = if label.is_some() { &one.why } else { &one.last_failure };
     html! { li class=[label.as_ref().map(|_| "bad")] {

@@ -118,7 +118,7 @@ pub(super) fn message(language: Language, title: &Message, text: &Message) -> St
 
 /// A simple page without live updates.
 fn single(language: Language, title: &str, content: Markup) -> String {
-    let icon = verdict::icon(VerdictLevel::Well);
+    let icon = verdict::icon(VerdictLevel::Healthy);
     document(language, title, icon, html! { main.single { (content) } })
 }
 

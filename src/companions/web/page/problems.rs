@@ -11,7 +11,7 @@ pub(super) fn all(view: &View) -> Vec<ClusterProblem<'_>> {
     let nodes = view.status.iter().flat_map(|status| &status.nodes);
     let away: Vec<&str> =
         nodes.filter(|node| !node.me && !node.is_heard()).map(|node| &*node.name).collect();
-    let own = view.troubles.iter().filter(|it| !away.iter().any(|name| it.mentions(name)));
+    let own = view.problems.iter().filter(|it| !away.iter().any(|name| it.mentions(name)));
     let own = ProblemKind::Page.each("", own.cloned()).into_iter();
     all.extend(own.map(|problem| ClusterProblem { by: &view.node, shared: false, problem }));
     all

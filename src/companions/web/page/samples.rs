@@ -25,7 +25,7 @@ const LINKS: [&str; 3] = ["eth0 broadcast", "eth1 broadcast", "/dev/ttyUSB0"];
 /// Each situation, with the name of its screenshot.
 pub(super) fn all() -> Vec<(&'static str, View)> {
     vec![
-        ("well", well()),
+        ("well", healthy()),
         ("dead-node", dead_node()),
         ("failing-service", failing_service()),
         ("two-owners", two_owners()),
@@ -50,7 +50,7 @@ pub(crate) fn pages() -> Vec<(String, String)> {
         }
     }
     let (known, filter) = (Ok(watched()), WatchFilter::default());
-    for (view, language) in [(well(), English), (logged_in(), Spanish)] {
+    for (view, language) in [(healthy(), English), (logged_in(), Spanish)] {
         let page = WatchesPage { view: &view, known: &known, filter: &filter };
         add(&format!("watches.{}.html", language.code()), page.whole(language));
     }
@@ -68,7 +68,7 @@ pub(crate) fn pages() -> Vec<(String, String)> {
 /// Watched services in every state.
 pub(super) fn watched() -> Overview {
     let now = NOW as u64;
-    let well = |name: &str| {
+    let healthy = |name: &str| {
         serde_json::json!({
             "name": name, "state": "well", "last": now - 20, "next_in_s": 40,
             "times_us": times_us(4_000)[10..],
@@ -87,9 +87,9 @@ pub(super) fn watched() -> Overview {
             { "name": "backup", "hosts": ["nas"],
               "services": [{ "name": "night", "state": "untested" }] },
             { "name": "printer", "hosts": ["printer"], "disabled": "luis: sold",
-              "services": [well("ipp")] },
-            { "name": "routers", "hosts": ["fibre", "mobile"], "services": [well("ping")] },
-            { "name": "servers", "hosts": ["www.lan", "mail.lan"], "services": [well("http"), {
+              "services": [healthy("ipp")] },
+            { "name": "routers", "hosts": ["fibre", "mobile"], "services": [healthy("ping")] },
+            { "name": "servers", "hosts": ["www.lan", "mail.lan"], "services": [healthy("http"), {
                 "name": "imap", "description": "Mailboxes", "state": "failing",
                 "summary": "mail.lan",
                 "detail": "mail.lan: connection refused: nothing is listening on that port",
@@ -182,7 +182,7 @@ fn report(me: &str) -> Report {
         groups[0].resources[1].checks = vec![CheckReport {
             text: "https://192.168.0.20/: 12ms  200 OK".into(),
             ok: true,
-            question: "https://192.168.0.20/".into(),
+            kind: "https://192.168.0.20/".into(),
             times_us: times_us(11_000),
             certificate_expires: Some((NOW + 61.5 * DAY) as i64),
         }];
@@ -297,7 +297,7 @@ fn view(own: Report, others: Vec<Report>, history: &[Record]) -> View {
     }
 }
 
-pub(super) fn well() -> View {
+pub(super) fn healthy() -> View {
     view(report("pi"), vec![report("debian")], &history())
 }
 
@@ -433,7 +433,7 @@ pub(super) fn balanced(up: usize) -> View {
     let down = msg!(balance_servers_down, service = service.name, names, count = 1, why);
     let problems = vec![own.messages.add(&down)];
     own.balance = Some(BalanceSummary { problems, ..BalanceSummary::default() });
-    View { balance: Some(Arc::new(report)), status: Some(Arc::new(own)), ..well() }
+    View { balance: Some(Arc::new(report)), status: Some(Arc::new(own)), ..healthy() }
 }
 
 /// A view of a single node without any history.

@@ -26,8 +26,8 @@ fn first_sentence(page: &str) -> String {
 #[test]
 fn the_first_sentence_says_what_matters_most() {
     let rendered = |view: &View, language| first_sentence(&whole(view, language));
-    assert_eq!(rendered(&samples::well(), English), "All is well.");
-    assert_eq!(rendered(&samples::well(), Spanish), "Todo va bien.");
+    assert_eq!(rendered(&samples::healthy(), English), "All is well.");
+    assert_eq!(rendered(&samples::healthy(), Spanish), "Todo va bien.");
     assert_eq!(
         rendered(&samples::dead_node(), English),
         "All services are running, but debian is offline."
@@ -37,7 +37,7 @@ fn the_first_sentence_says_what_matters_most() {
         rendered(&samples::two_owners(), English),
         "Split brain: web is running on pi and debian."
     );
-    let mut silent = samples::well();
+    let mut silent = samples::healthy();
     silent.age = Duration::from_secs(60);
     assert_eq!(rendered(&silent, English), "The daemon on pi is not responding.");
     silent.status = None;
@@ -48,7 +48,7 @@ fn the_first_sentence_says_what_matters_most() {
 fn a_report_from_before_a_takeover_is_no_second_owner() {
     // The node has just lost power; its last report is still cached.
     let mut view = samples::dead_node();
-    let mut stale = samples::well().others.remove(0);
+    let mut stale = samples::healthy().others.remove(0);
     stale.age = Duration::from_secs(4);
     view.others = vec![stale];
     Arc::make_mut(view.status.as_mut().expect("a report")).nodes[0].silence_ms = Some(5_000);
@@ -81,15 +81,15 @@ fn a_missing_node_is_reported_once() {
     let mut view = samples::dead_node();
     let rendered = |view: &View| whole(view, English).matches("<li").count();
     let before = rendered(&view);
-    view.troubles = vec![msg!(web_peer_unreachable, node = "debian", why = msg!(web_peer_silent))];
+    view.problems = vec![msg!(web_peer_unreachable, node = "debian", why = msg!(web_peer_silent))];
     assert_eq!(rendered(&view), before);
-    view.troubles = vec!["the page of pi has no certificate".into()];
+    view.problems = vec!["the page of pi has no certificate".into()];
     assert_eq!(rendered(&view), before + 1);
 }
 
 #[test]
 fn what_runs_nowhere_is_down_and_what_was_stopped_on_purpose_is_not() {
-    let mut view = samples::well();
+    let mut view = samples::healthy();
     let change = |view: &mut View, by_hand: bool| {
         for status in
             view.status.iter_mut().chain(view.others.iter_mut().flat_map(|one| &mut one.status))
@@ -120,7 +120,7 @@ fn all_is_well_only_while_every_group_serves_or_is_stopped() {
         (Down, true, "web is briefly unavailable, as planned."),
         (Unknown, false, "The state of web is unknown."),
     ] {
-        let mut view = samples::well();
+        let mut view = samples::healthy();
         let status = Arc::make_mut(view.status.as_mut().expect("a report"));
         let health = &mut status.groups[0].health;
         (health.state, health.planned, health.since_s) = (state.into(), planned, 2);
@@ -216,7 +216,7 @@ fn the_page_obeys_its_content_security_policy() {
 
 #[test]
 fn the_page_changes_only_with_the_state() {
-    let mut later = samples::well();
+    let mut later = samples::healthy();
     let before = part(&later, English);
     (later.now, later.age) = (later.now + 1.0, Duration::from_millis(900));
     assert_eq!(part(&later, English), before, "it would be sent each second");
@@ -298,5 +298,5 @@ fn of_a_thousand_real_servers_the_failed_one_comes_first() {
     }
     assert!(standby.contains("pi is not the director") && !standby.contains("17 active"));
     assert!(whole(&view, Spanish).contains("caído: conexión rechazada"));
-    assert!(!whole(&samples::well(), English).contains("Load balancing"));
+    assert!(!whole(&samples::healthy(), English).contains("Load balancing"));
 }

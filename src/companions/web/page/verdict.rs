@@ -15,7 +15,7 @@ const SHOWN: usize = 3;
 
 fn word(level: VerdictLevel) -> &'static str {
     match level {
-        VerdictLevel::Well => "well",
+        VerdictLevel::Healthy => "well",
         VerdictLevel::Warning => "look",
         VerdictLevel::Alarm => "alarm",
     }
@@ -24,7 +24,7 @@ fn word(level: VerdictLevel) -> &'static str {
 /// The favicon: a ring, or a warning triangle.
 pub(super) fn icon(level: VerdictLevel) -> &'static str {
     match level {
-        VerdictLevel::Well => {
+        VerdictLevel::Healthy => {
             "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'>\
                  <circle cx='8' cy='8' r='5.5' fill='none' stroke='%23888' stroke-width='3'/></svg>"
         }
@@ -97,7 +97,7 @@ pub(super) fn section(
     let risk = view
         .status
         .as_deref()
-        .filter(|_| verdict.level == VerdictLevel::Well)
+        .filter(|_| verdict.level == VerdictLevel::Healthy)
         .and_then(standing_risk);
     let (first, rest) = found.split_at(found.len().min(SHOWN));
     html! { section.verdict data-mood=(word(verdict.level)) {
@@ -105,7 +105,7 @@ pub(super) fn section(
         h1 data-title=(title(verdict, view, language)) data-icon=(icon(verdict.level))
             data-version=(env!("CARGO_PKG_VERSION")) {
             // Hidden from screen readers, because the text that follows says the same.
-            @if verdict.level != VerdictLevel::Well {
+            @if verdict.level != VerdictLevel::Healthy {
                 svg.mark viewBox="0 0 24 24" aria-hidden="true" {
                     path d="M12 2 23 22H1z" {}
                     path.in d="M11 9h2v6h-2zm0 7.5h2v2h-2z" {}
@@ -134,7 +134,7 @@ fn lead(verdict: &Verdict, groups: &[GroupView]) -> Option<Message> {
     match &verdict.message {
         it if it.is(ids::page_silent) => Some(msg!(page_silent_fix)),
         it if it.is(ids::page_runs_twice) => Some(msg!(page_twice_fix)),
-        _ if verdict.level == VerdictLevel::Well => next_owner(groups.iter().map(|it| it.group)),
+        _ if verdict.level == VerdictLevel::Healthy => next_owner(groups.iter().map(|it| it.group)),
         _ => None,
     }
 }

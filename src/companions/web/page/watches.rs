@@ -19,7 +19,7 @@ pub(crate) struct WatchFilter {
     /// `find`: text to search for in names, hosts and descriptions.
     text: String,
     /// `only`: hide healthy, enabled services.
-    only_trouble: bool,
+    only_problems: bool,
     /// `hours`: the length of the history. By default the last few lines are shown.
     hours: Option<u32>,
 }
@@ -29,7 +29,7 @@ impl WatchFilter {
     pub(crate) fn of(field: &dyn Fn(&str) -> Option<String>) -> WatchFilter {
         WatchFilter {
             text: field("find").unwrap_or_default().trim().to_owned(),
-            only_trouble: field("only").is_some(),
+            only_problems: field("only").is_some(),
             hours: field("hours").and_then(|hours| hours.parse().ok()),
         }
     }
@@ -38,7 +38,7 @@ impl WatchFilter {
     pub(crate) fn query(&self) -> String {
         let text: String = form_urlencoded::byte_serialize(self.text.as_bytes()).collect();
         let mut query = if text.is_empty() { text } else { format!("&find={text}") };
-        query.push_str(if self.only_trouble { "&only=on" } else { "" });
+        query.push_str(if self.only_problems { "&only=on" } else { "" });
         query.extend(self.hours.map(|hours| format!("&hours={hours}")));
         query
     }
@@ -48,9 +48,9 @@ impl WatchFilter {
         let hosts = watch.hosts.join(" ");
         let is_off = watch.disabled.is_some() || !watch.disabled_hosts.is_empty();
         let is_shown = |it: &&WatchedService| {
-            let is_healthy = it.state == ServiceHealth::Well && it.disabled.is_none() && !is_off;
+            let is_healthy = it.state == ServiceHealth::Healthy && it.disabled.is_none() && !is_off;
             let name = format!("{}/{}", watch.name, it.name);
-            !(self.only_trouble && is_healthy) && self.finds(&[&name, &hosts, &it.description])
+            !(self.only_problems && is_healthy) && self.finds(&[&name, &hosts, &it.description])
         };
         watch.in_order().into_iter().filter(is_shown).collect()
     }
@@ -112,8 +112,8 @@ impl WatchesPage<'_> {
             failing.map(move |service| format!("{}/{}", watch.name, service.name))
         });
         match &failing.collect::<Vec<_>>()[..] {
-            [] if known.troubles.is_empty() => {
-                (VerdictLevel::Well, say!(language, page_nothing_fails))
+            [] if known.problems.is_empty() => {
+                (VerdictLevel::Healthy, say!(language, page_nothing_fails))
             }
             [] => (VerdictLevel::Warning, say!(language, page_watches_problem)),
             [one] => (VerdictLevel::Warning, say!(language, page_one_fails, service = one)),
@@ -123,8 +123,8 @@ impl WatchesPage<'_> {
 
     fn content(&self, language: Language) -> Markup {
         let (level, sentence) = self.verdict(language);
-        let troubles: Vec<Message> = match self.known {
-            Ok(known) => known.troubles.iter().map(|it| known.messages.get(it)).collect(),
+        let problems: Vec<Message> = match self.known {
+            Ok(known) => known.problems.iter().map(|it| known.messages.get(it)).collect(),
             Err(why) => vec![why.clone()],
         };
         html! {
@@ -132,8 +132,8 @@ impl WatchesPage<'_> {
             div.verdict {
                 h1 data-title=(self.title(&sentence)) data-icon=(super::verdict::icon(level))
                     data-version=(env!("CARGO_PKG_VERSION"))
-                    class=[(level != VerdictLevel::Well).then_some("bad")] { (sentence) }
-                @for trouble in &troubles { p.lead { (render_message(trouble, language)) } }
+                    class=[(level != VerdictLevel::Healthy).then_some("bad")] { (sentence) }
+                @for problem in &problems { p.lead { (render_message(problem, language)) } }
                 p.do { (super::home_link(&msg!(page_the_cluster), language)) }
             }
             @if let Ok(known) = self.known {
@@ -146,12 +146,12 @@ impl WatchesPage<'_> {
     }
 
     fn filters(&self, language: Language) -> Markup {
-        let WatchFilter { text, only_trouble, hours } = self.filter;
+        let WatchFilter { text, only_problems, hours } = self.filter;
         html! { form.do.filter action="/watches" {
             (hidden("lang", language.code()))
             label { (say!(language, page_find)) " " input name="find" value=(text); }
             label {
-                input type="checkbox" name="only" checked[*only_trouble];
+                input type="checkbox" name="only" checked[*only_problems];
                 " " (say!(language, page_only_trouble))
             }
             label { (say!(language, page_historic)) " " select name="hours" {
@@ -229,10 +229,10 @@ impl WatchesPage<'_> {
                 ("off", msg!(page_disabled))
             }
             Some(ServiceHealth::Failing) => ("fails", msg!(page_fails)),
-            Some(ServiceHealth::Well) if watch.services.iter().any(|it| is_red(watch, it)) => {
+            Some(ServiceHealth::Healthy) if watch.services.iter().any(|it| is_red(watch, it)) => {
                 ("fine", msg!(page_is_well))
             }
-            Some(ServiceHealth::Well) => ("plain", msg!(page_is_well)),
+            Some(ServiceHealth::Healthy) => ("plain", msg!(page_is_well)),
             Some(ServiceHealth::Untested) => ("untested", msg!(page_untested)),
             _ => ("untested", msg!(page_untestable)),
         };
@@ -312,7 +312,7 @@ impl WatchesPage<'_> {
                 .iter()
                 .map(|it| (it.services.iter().any(|row| !row.failed.is_empty()), it))
         };
-        let calm = all().filter(|(fails, _)| !fails && !self.filter.only_trouble);
+        let calm = all().filter(|(fails, _)| !fails && !self.filter.only_problems);
         let is_web = |url: &&String| url.starts_with("http://") || url.starts_with("https://");
         let rows = html! { @for (fails, view) in all().filter(|(fails, _)| *fails).chain(calm) {
             @let names: Vec<&str> = view.services.iter().map(|row| row.name.as_str()).collect();

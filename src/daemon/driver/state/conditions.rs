@@ -111,7 +111,7 @@ impl Conditions {
     }
 
     /// Like [`Conditions::set`], with an untranslated reason.
-    pub fn tell(
+    pub fn set_reported(
         &self,
         name: &str,
         bad: bool,
@@ -273,7 +273,9 @@ mod tests {
         let needs = ["uplink".to_owned()];
         assert!(conditions.suit(&needs), "never told");
         let span = Duration::from_millis(20);
-        conditions.tell("uplink", true, "no answer\nfrom 1.1.1.1", Some(span)).expect("told");
+        conditions
+            .set_reported("uplink", true, "no answer\nfrom 1.1.1.1", Some(span))
+            .expect("told");
         assert!(!conditions.suit(&needs) && conditions.suit(&[]));
         let needs = [("web".to_owned(), needs.to_vec())];
         let report_at = |at| conditions.report(&needs, at).remove(0);
@@ -282,15 +284,15 @@ mod tests {
         assert_eq!(report.needed_by, ["web"]);
         assert_eq!(report_at(clock::now() + span).state, Quality::Unknown);
         assert!(!conditions.suit(&needs[0].1), "whoever told it is gone: nothing moves");
-        conditions.tell("uplink", false, "", None).expect("told");
+        conditions.set_reported("uplink", false, "", None).expect("told");
         assert!(conditions.suit(&needs[0].1));
-        assert!(conditions.tell("up link", true, "", None).is_err());
+        assert!(conditions.set_reported("up link", true, "", None).is_err());
     }
 
     #[test]
     fn conditions_survive_an_engine_restart() {
         let before = Conditions::default();
-        before.tell("data:www", true, "behind", None).expect("told");
+        before.set_reported("data:www", true, "behind", None).expect("told");
         before.maintain(Some(None));
         let after = Conditions::default();
         after.recall(&before.save());

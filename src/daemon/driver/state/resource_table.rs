@@ -18,7 +18,7 @@ const TIMES: usize = 30;
 pub enum ResourceHealth {
     /// It has not been queried yet.
     #[default]
-    NotAsked,
+    NotRun,
     /// The resource is running.
     Runs,
     /// It is stopped because its group does not run here.
@@ -65,7 +65,7 @@ pub struct ResourceStatus {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CheckStatus {
     /// The description of the check.
-    pub question: String,
+    pub kind: String,
     /// The description with the last result.
     pub message: Message,
     /// The last response times in microseconds, oldest first; `None` for a failure.

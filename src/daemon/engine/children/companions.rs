@@ -11,7 +11,7 @@ use crate::state::companion_reports::CompanionReports;
 use crate::state::shared_threads::{Sensor, SharedThreads};
 use latido_api::companion::CHECK_USER;
 use latido_api::problems::ProblemKind;
-use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
+use latido_api::{Client, EXPIRING, Order, UNNAMED, UNNOTIFIED, UNSERVED, watched};
 use latido_config::{CheckKind, NodeConfig, format_duration};
 use latido_driver::state::Defects;
 use latido_messages::{Message, msg};
@@ -101,7 +101,7 @@ const WEB: CompanionSpec = CompanionSpec {
         &[
             Status,
             Events,
-            Desk,
+            Web,
             Order::Balance,
             Note,
             PeerProblems,
@@ -122,7 +122,7 @@ const SYNC: CompanionSpec = CompanionSpec {
     level: Level::Info,
     limits: &[(CORE, 0)],
     outlives: false,
-    requests: &[Order::Status, Order::Events, Order::Note, Order::Sync, Order::Told],
+    requests: &[Order::Status, Order::Events, Order::Note, Order::Sync, Order::Report],
 };
 const UPLINK: CompanionSpec = CompanionSpec {
     name: "uplink",
@@ -131,7 +131,7 @@ const UPLINK: CompanionSpec = CompanionSpec {
     level: Level::Info,
     limits: &[],
     outlives: false,
-    requests: &[Order::Status, Order::Events, Order::Note, Order::Uplink, Order::Told],
+    requests: &[Order::Status, Order::Events, Order::Note, Order::Uplink, Order::Report],
 };
 const MONITOR: CompanionSpec = CompanionSpec {
     name: "monitor",
@@ -146,7 +146,7 @@ const MONITOR: CompanionSpec = CompanionSpec {
         Order::Note,
         Order::Monitor,
         Order::Warn,
-        Order::Told,
+        Order::Report,
         Order::Condition,
     ],
 };
@@ -169,16 +169,16 @@ pub(crate) fn allowed_requests(name: Option<&str>) -> &'static [Order] {
 /// Starts the companions that the configuration needs.
 pub(crate) fn start(
     config: &NodeConfig,
-    (runtime, desk): (&Path, PathBuf),
+    (runtime, web): (&Path, PathBuf),
     node: &str,
     (defects, reports): (Defects, CompanionReports),
     routing: Arc<UplinkRouting>,
     shared: &SharedThreads,
 ) {
     let checks = users(config, node).into_iter().map(|user| Companion::new(&CHECKS, user, None));
-    let monitor = watched::place(&desk);
+    let monitor = watched::place(&web);
     let others = [
-        (config.desk.is_wanted(), &WEB, Some(desk)),
+        (config.web.is_wanted(), &WEB, Some(web)),
         (!config.syncs.is_empty(), &SYNC, None),
         (uplinks_of(config, node).next().is_some(), &UPLINK, None),
         (config.monitor.is_wanted(), &MONITOR, Some(monitor)),
@@ -231,7 +231,9 @@ impl Sensor for CompanionSet {
         }
         // After a restart, the web companion reports any defects that persist.
         if !companions.iter().any(|one| one.is(&WEB) && one.child.is_running()) {
-            [UNTOLD, UNSERVED, UNNAMED, EXPIRING].iter().for_each(|defect| defects.remove(defect));
+            [UNNOTIFIED, UNSERVED, UNNAMED, EXPIRING]
+                .iter()
+                .for_each(|defect| defects.remove(defect));
         }
         companions.iter().map(Companion::due).min()
     }
@@ -240,11 +242,11 @@ impl Sensor for CompanionSet {
 /// One entry per checks companion: the user its programs run as, or `None` for all other checks.
 fn users(config: &NodeConfig, node: &str) -> BTreeSet<Option<String>> {
     let me = latido_config::position_of(&config.nodes, node).unwrap_or_default();
-    let user = |question: &CheckKind| match question {
+    let user = |kind: &CheckKind| match kind {
         CheckKind::Exec { user, .. } => user.clone(),
         _ => None,
     };
-    config.checks(me).iter().map(|check| user(&check.question)).collect()
+    config.checks(me).iter().map(|check| user(&check.kind)).collect()
 }
 
 struct Companion {

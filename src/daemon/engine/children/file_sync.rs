@@ -168,12 +168,12 @@ impl LocalCopies {
             conditions,
             senses: Mutex::new(senses),
         });
-        copies.groups.iter().for_each(|group| copies.tell(&group.name));
+        copies.groups.iter().for_each(|group| copies.report(&group.name));
         copies
     }
 
     /// Sends a group's current record to the core.
-    fn tell(&self, group: &str) {
+    fn report(&self, group: &str) {
         if let Some(LocalCopy { id, record, choices, .. }) = self.of(group) {
             let senses = lock(&self.senses);
             record.refresh();
@@ -191,13 +191,13 @@ impl LocalCopies {
             return;
         }
         let copies = self.clone();
-        resources.tell_carrier(move |group, moment, limit, given_up| {
+        resources.on_carry(move |group, moment, limit, given_up| {
             let Some(copied) = copies.of(group) else { return };
             match moment {
                 DataPhase::Begins => copies.begins(copied, limit, given_up),
                 DataPhase::Ended => copies.ended(copied, limit, given_up),
             }
-            copies.tell(group);
+            copies.report(group);
         });
     }
 
@@ -215,7 +215,7 @@ impl LocalCopies {
             return Ok(orders);
         }
         let copies = self.clone();
-        reports.on_record(move |group| copies.tell(group));
+        reports.on_record(move |group| copies.report(group));
         let copies = self.clone();
         threads::SWITCHOVER.start(move || {
             for order @ (group, _, job) in waiting {
@@ -245,7 +245,7 @@ impl LocalCopies {
     fn begins(&self, copied: &LocalCopy, limit: Duration, given_up: &dyn Fn() -> bool) {
         let _ = std::fs::remove_file(uncopied_file(&self.runtime, &copied.name));
         // Clear the condition here: an owner is never behind, and the companion may not be up yet.
-        let _ = self.conditions.tell(&FileSync::condition(&copied.name), false, "", None);
+        let _ = self.conditions.set_reported(&FileSync::condition(&copied.name), false, "", None);
         let line = format!("begins {} {}", limit.as_millis(), copied.name);
         if self.ask(&line, limit, given_up).is_err() {
             // Update the record directly: without the companion, no peer's files are being written.

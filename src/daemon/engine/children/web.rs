@@ -1,8 +1,8 @@
 //! Collection of the web companion's settings: passwords, certificates and keys that only root can
 //! read. The companion receives them over its connection, because it has no permission to read the
 //! files.
-use latido_api::{ControlReply, DeskReport};
-use latido_config::{ConfigSource, NodeConfig, NotifyMethod, Tls, WebConfig, desk_key};
+use latido_api::{ControlReply, WebReport};
+use latido_config::{ConfigSource, NodeConfig, NotifyMethod, Tls, WebConfig, web_key};
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::run_dir::RuntimeDir;
 use latido_node::run_dir::last_good;
@@ -22,7 +22,7 @@ pub(crate) fn hook(
     (source, state_dir): (ConfigSource, PathBuf),
     me: usize,
     runtime: RuntimeDir,
-) -> Box<dyn FnMut() -> Result<DeskReport, ControlReply> + Send> {
+) -> Box<dyn FnMut() -> Result<WebReport, ControlReply> + Send> {
     Box::new(move || {
         let config = last_good::recall(&source, &runtime).ok_or_else(|| {
             ControlReply::refused(
@@ -34,37 +34,37 @@ pub(crate) fn hook(
     })
 }
 
-fn gather(config: &NodeConfig, me: usize, place: PathBuf) -> DeskReport {
-    let mut troubles = Vec::new();
-    let mut desk = config.desk.clone();
-    complete(&mut desk, &mut troubles);
+fn gather(config: &NodeConfig, me: usize, place: PathBuf) -> WebReport {
+    let mut problems = Vec::new();
+    let mut web = config.web.clone();
+    complete(&mut web, &mut problems);
     let (mut unread, mut messages) = (Vec::new(), MessageTable::default());
-    DeskReport {
+    WebReport {
         ok: true,
         cluster: config.cluster.clone(),
         node: config.nodes.get(me).cloned().unwrap_or_default(),
         nodes: config.nodes.clone(),
-        keys: config.keys.derived(desk_key),
-        users: users(&desk),
-        certificate: certificate(&desk, &mut unread),
+        keys: config.keys.derived(web_key),
+        users: users(&web),
+        certificate: certificate(&web, &mut unread),
         certificate_error: unread.into_iter().next(),
-        desk,
+        web,
         place,
         watches: config.monitor.is_wanted(),
-        troubles: messages.add_all(&troubles),
+        problems: messages.add_all(&problems),
         messages,
     }
 }
 
-/// Loads passwords and certificates from their files into `desk`.
-fn complete(desk: &mut WebConfig, troubles: &mut Vec<Message>) {
-    for ddns in &mut desk.ddns {
-        ddns.login.password = read_secret(&ddns.login.password_file, troubles);
+/// Loads passwords and certificates from their files into `web`.
+fn complete(web: &mut WebConfig, problems: &mut Vec<Message>) {
+    for ddns in &mut web.ddns {
+        ddns.login.password = read_secret(&ddns.login.password_file, problems);
         if let Some(ca) = &mut ddns.ca {
-            ca.text = read(&ca.file, troubles);
+            ca.text = read(&ca.file, problems);
         }
     }
-    for notify in &mut desk.notify {
+    for notify in &mut web.notify {
         let (login, secret, ca) = match &mut notify.way {
             NotifyMethod::Mail(mail) => (mail.login.as_mut(), None, mail.ca.as_mut()),
             NotifyMethod::Mqtt(mqtt) => (mqtt.login.as_mut(), None, mqtt.ca.as_mut()),
@@ -72,34 +72,34 @@ fn complete(desk: &mut WebConfig, troubles: &mut Vec<Message>) {
             NotifyMethod::Exec { .. } | NotifyMethod::Ping { .. } => continue,
         };
         if let Some(login) = login {
-            login.password = read_secret(&login.password_file, troubles);
+            login.password = read_secret(&login.password_file, problems);
         }
         if let Some(secret) = secret {
-            secret.text = read_secret(&secret.file, troubles);
+            secret.text = read_secret(&secret.file, problems);
         }
         if let Some(ca) = ca {
-            ca.text = read(&ca.file, troubles);
+            ca.text = read(&ca.file, problems);
         }
     }
 }
 
-fn read_secret(path: &Path, troubles: &mut Vec<Message>) -> String {
-    read(path, troubles).trim().to_owned()
+fn read_secret(path: &Path, problems: &mut Vec<Message>) -> String {
+    read(path, problems).trim().to_owned()
 }
 
-fn read(path: &Path, troubles: &mut Vec<Message>) -> String {
+fn read(path: &Path, problems: &mut Vec<Message>) -> String {
     use std::io::Read;
     let mut text = String::new();
     let file = std::fs::File::open(path);
     if let Err(error) = file.and_then(|file| file.take(FILE_MAX).read_to_string(&mut text)) {
-        troubles.push(msg!(desk_file_unreadable, path = path.display(), error));
+        problems.push(msg!(desk_file_unreadable, path = path.display(), error));
     }
     text
 }
 
 /// Reads the `name:hash` lines written by `latido page user add`. A missing file means no users.
-fn users(desk: &WebConfig) -> Vec<(String, String)> {
-    let Some(page) = &desk.page else { return Vec::new() };
+fn users(web: &WebConfig) -> Vec<(String, String)> {
+    let Some(page) = &web.page else { return Vec::new() };
     let text = std::fs::read_to_string(&page.users).unwrap_or_default();
     let user = |line: &str| {
         let (name, hash) = line.trim().split_once(':')?;
@@ -108,9 +108,9 @@ fn users(desk: &WebConfig) -> Vec<(String, String)> {
     text.lines().filter(|line| !line.starts_with('#')).filter_map(user).collect()
 }
 
-fn certificate(desk: &WebConfig, troubles: &mut Vec<Message>) -> Option<(String, String)> {
-    match desk.page.as_ref()?.tls.as_ref()? {
+fn certificate(web: &WebConfig, problems: &mut Vec<Message>) -> Option<(String, String)> {
+    match web.page.as_ref()?.tls.as_ref()? {
         Tls::Own => None,
-        Tls::Given { certificate, key } => Some((read(certificate, troubles), read(key, troubles))),
+        Tls::Given { certificate, key } => Some((read(certificate, problems), read(key, problems))),
     }
 }

@@ -47,7 +47,7 @@ pub(super) enum ControlCommand<'a> {
 /// A companion that asks for its settings.
 #[derive(Clone, Copy)]
 pub(super) enum SettingsOf {
-    Desk,
+    Web,
     Monitor,
     Sync,
     Tickle,
@@ -63,7 +63,7 @@ pub(super) enum DirectCommand<'a> {
     },
     TickleNews,
     Note(&'a Record),
-    Told(CompanionNews<'a>),
+    Report(CompanionNews<'a>),
     PeerProblems(&'a str, &'a [ProblemRow], &'a MessageTable),
     Watchdog {
         begins: bool,
@@ -126,7 +126,7 @@ impl<'a> ControlCommand<'a> {
             Order::Events => {
                 ControlCommand::Events { since: request.since.unwrap_or(0), follow: request.follow }
             }
-            Order::Desk => Settings(SettingsOf::Desk),
+            Order::Web => Settings(SettingsOf::Web),
             Order::Monitor => Settings(SettingsOf::Monitor),
             Order::Sync => Settings(SettingsOf::Sync),
             Order::Tickle => Settings(SettingsOf::Tickle),
@@ -139,7 +139,7 @@ impl<'a> ControlCommand<'a> {
             Order::AllChecks => Direct(DirectCommand::Checks { all: true }),
             Order::TickleNews => Direct(DirectCommand::TickleNews),
             Order::Note => Direct(DirectCommand::Note(event(request)?)),
-            Order::Told => Direct(DirectCommand::Told(news(request))),
+            Order::Report => Direct(DirectCommand::Report(news(request))),
             Order::PeerProblems => {
                 let node = request.node.as_deref().unwrap_or_default();
                 Direct(DirectCommand::PeerProblems(node, &request.problems, &request.messages))

@@ -44,7 +44,7 @@ pub(super) fn answer(
             return (DirectReply::Tickle(companion_reports::tickle_news(facts)), None);
         }
         DirectCommand::Note(event) => Ok(history::note(event, journal, facts)),
-        DirectCommand::Told(news) => Ok(companion_reports::store_report(news, journal, facts)),
+        DirectCommand::Report(news) => Ok(companion_reports::store_report(news, journal, facts)),
         DirectCommand::PeerProblems(node, rows, messages) => {
             Ok(companion_reports::store_peer_problems(node, rows, messages, facts))
         }
@@ -124,7 +124,7 @@ fn condition(
 ) -> Result<ControlReply, ControlReply> {
     let own = ["health", "failfast", crate::sensors::own_network::CONDITION].contains(&name)
         || latido_resource::kinds::KINDS.iter().any(|kind| kind.sets_condition(name));
-    if own || facts.told.has(name) || facts.tracked_as(name).is_some() {
+    if own || facts.reported.has(name) || facts.tracked_as(name).is_some() {
         let why = format!("{name} is set by Latido itself");
         return Err(ControlReply::no(why, "choose another name and add it to the groups' `needs`"));
     }
@@ -204,7 +204,7 @@ fn checked(
     answer: &Message,
     facts: &Facts,
 ) -> Result<ControlReply, ControlReply> {
-    let CheckFinding { place, run, well, times_us, certificate_expires, .. } = finding;
+    let CheckFinding { place, run, passed, times_us, certificate_expires, .. } = finding;
     let known = facts.checks.iter().find(|check| check.place == place);
     let (Some(known), Some(group), Some(orders)) = (known, checks::group_of(place), &facts.orders)
     else {
@@ -217,20 +217,20 @@ fn checked(
             "request the list again",
         ));
     }
-    let question = known.check.question.text();
-    let message = msg!(labelled, label = question, text = answer);
+    let kind = known.check.kind.text();
+    let message = msg!(labelled, label = kind, text = answer);
     let answer = match finding.bad_for_ms {
-        _ if finding.failed && well => CheckAnswer::Bad,
+        _ if finding.failed && passed => CheckAnswer::Bad,
         ago if finding.failed => {
             let since = clock::now() - Duration::from_millis(ago.unwrap_or(0));
-            CheckAnswer::Failed(msg!(resource_check_failed, question, answer), since)
+            CheckAnswer::Failed(msg!(resource_check_failed, question = kind, answer), since)
         }
-        _ if well => CheckAnswer::Good,
+        _ if passed => CheckAnswer::Good,
         Some(_) => CheckAnswer::Bad,
-        None => CheckAnswer::NotAsked,
+        None => CheckAnswer::NotRun,
     };
-    let news = CheckStatus { question, message, times_us, certificate_expires };
-    facts.resource_board.note_check((place.0, place.1), place.2, news, well);
+    let news = CheckStatus { kind, message, times_us, certificate_expires };
+    facts.resource_board.note_check((place.0, place.1), place.2, news, passed);
     orders.answered(group, (place.1, run), place.2, answer);
     Ok(ControlReply::done(None))
 }

@@ -120,7 +120,7 @@ mod tests {
         let answer = ask(Order::ConfirmDead, Some("laptop"), false).expect_err("not sure");
         let why = answer.why.expect("why");
         assert!(why.contains("you are confirming that laptop is off"), "{why}");
-        assert!(answer.cure.expect("cure").contains("confirm-dead laptop --yes-really"));
+        assert!(answer.fix.expect("cure").contains("confirm-dead laptop --yes-really"));
         let node = NodeId::new(0).expect("in range");
         assert_eq!(
             ask(Order::ConfirmDead, Some("Laptop"), true),

@@ -1,6 +1,6 @@
 //! Requests that read the event history or add to it.
 use crate::state::facts::Facts;
-use latido_api::events::{EXPIRING, EventsReport, UNNAMED, UNSERVED, UNTOLD};
+use latido_api::events::{EXPIRING, EventsReport, UNNAMED, UNNOTIFIED, UNSERVED};
 use latido_api::history::{BATCH, Journal, Record};
 use latido_api::problems::ProblemKind;
 use latido_api::protocol::{ControlReply, ControlRequest, Order};
@@ -31,9 +31,11 @@ pub(super) fn note(event: &Record, journal: Option<&Journal>, facts: &Facts) -> 
     let message = event.says().one_line(TEXT_MAX);
     match (event.event.as_str(), cause.as_deref()) {
         ("notified", Some("failing")) => {
-            _ = facts.defects.set((ProblemKind::Notifications, UNTOLD), message.clone())
+            _ = facts.defects.set((ProblemKind::Notifications, UNNOTIFIED), message.clone())
         }
-        ("notified", Some("working")) => facts.defects.clear((ProblemKind::Notifications, UNTOLD)),
+        ("notified", Some("working")) => {
+            facts.defects.clear((ProblemKind::Notifications, UNNOTIFIED))
+        }
         ("notified", Some("unserved")) => {
             _ = facts.defects.set((ProblemKind::Page, UNSERVED), message.clone())
         }

@@ -7,7 +7,7 @@ use latido_api::companions::{SyncSettings, UplinkSettings};
 use latido_api::protocol::ControlReply;
 use latido_api::tickle::TickleSettings;
 use latido_api::watched::MonitorSettings;
-use latido_api::web::DeskReport;
+use latido_api::web::WebReport;
 
 /// Callbacks from the server into the engine.
 pub struct ServerHooks {
@@ -20,7 +20,7 @@ pub struct ServerHooks {
     /// server thread.
     pub restore: Box<dyn FnMut() -> Result<(), String> + Send>,
     /// Collects the web companion's settings. Also runs on the server thread.
-    pub desk: Box<dyn FnMut() -> Result<DeskReport, ControlReply> + Send>,
+    pub web: Box<dyn FnMut() -> Result<WebReport, ControlReply> + Send>,
     /// Collects the settings of the companion `sync`.
     pub sync: Box<dyn FnMut() -> Result<SyncSettings, ControlReply> + Send>,
     /// Collects the settings of the companion `uplink`.
@@ -37,12 +37,12 @@ pub struct ServerHooks {
 impl ServerHooks {
     pub(super) fn send_settings(&mut self, of: SettingsOf, to: &mut ClientConn, facts: &Facts) {
         match of {
-            SettingsOf::Desk => to.reply_with((self.desk)()),
+            SettingsOf::Web => to.reply_with((self.web)()),
             SettingsOf::Monitor => to.reply_with((self.monitor)()),
             SettingsOf::Sync => to.reply_with((self.sync)()),
             SettingsOf::Tickle => to.reply(&(self.tickle)()),
             SettingsOf::Uplink => {
-                let select = |it: &UplinkSettings| facts.told.want_uplink(it.by_hand.clone());
+                let select = |it: &UplinkSettings| facts.reported.want_uplink(it.by_hand.clone());
                 to.reply_with((self.uplink)().inspect(select));
             }
         }

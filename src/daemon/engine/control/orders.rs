@@ -250,7 +250,7 @@ fn conclude(
     }
 }
 
-/// The reply for an order that was accepted and has failed. Unlike a refusal, it has no `cure`.
+/// The reply for an order that was accepted and has failed. Unlike a refusal, it has no `fix`.
 fn failed(why: String) -> ControlReply {
     ControlReply { why: Some(why), ..ControlReply::default() }
 }

@@ -31,9 +31,9 @@ pub fn report(
     snapshot: &Snapshot,
     facts: &Facts,
     events: Vec<PastEvent>,
-    log_trouble: Option<String>,
+    log_problem: Option<String>,
 ) -> Report {
-    build(snapshot, facts, events, log_trouble.map(Message::from))
+    build(snapshot, facts, events, log_problem.map(Message::from))
 }
 
 /// Like `report`, with the log file error as a translatable message.
@@ -41,7 +41,7 @@ pub(super) fn build(
     snapshot: &Snapshot,
     facts: &Facts,
     events: Vec<PastEvent>,
-    log_trouble: Option<Message>,
+    log_problem: Option<Message>,
 ) -> Report {
     let status = &snapshot.status;
     let base = NamedStatus { status, names: &facts.names }.report();
@@ -63,7 +63,7 @@ pub(super) fn build(
             .supervisor
             .is_some_and(|pid| pid != std::os::unix::process::parent_id()),
         namesake: namesake(snapshot),
-        log_trouble: log_trouble.map(|why| messages.add(&why)),
+        log_problem: log_problem.map(|why| messages.add(&why)),
         uptime_s: snapshot.at.since(facts.started).micros() / 1_000_000,
         config: ConfigReport {
             source: facts.source.clone(),
@@ -86,9 +86,9 @@ pub(super) fn build(
         unfit: messages.add_all(&facts.unfit.reasons()),
         conditions: direct_requests::conditions(facts, &mut messages),
         maintenance: maintenance(snapshot, facts),
-        syncs: facts.told.syncs(),
-        uplinks: facts.told.uplinks(),
-        watches: facts.told.watches(),
+        syncs: facts.reported.syncs(),
+        uplinks: facts.reported.uplinks(),
+        watches: facts.reported.watches(),
         rivals,
         realtime: realtime(facts, &mut messages),
         events: events.into_iter().skip(older).map(|it| event_report(it, &mut messages)).collect(),
@@ -97,8 +97,8 @@ pub(super) fn build(
     };
     facts.kinds.iter().for_each(|kind| kind.report(&mut report));
     latido_api::own_links::explain(&mut report);
-    facts.told.add_messages(&mut report.messages);
-    facts.told.add_peer_problems(&mut report);
+    facts.reported.add_messages(&mut report.messages);
+    facts.reported.add_peer_problems(&mut report);
     latido_api::copies::correct(&mut report);
     latido_api::problems::complete(&mut report, defects(snapshot, facts));
     report
@@ -167,9 +167,9 @@ fn own_link(
     let obstacle = asked.and_then(own_links::LinkInterface::obstacle);
     up &= obstacle.is_none();
     let errno = snapshot.link_errno[link.index()];
-    let trouble = facts.troubles.of(link).map(|trouble| trouble.message);
+    let problem = facts.problems.of(link).map(|problem| problem.message);
     let lost = || std::io::Error::from_raw_os_error(errno).to_string().into();
-    let error = trouble.or(obstacle).or_else(|| (errno != 0).then(lost)).filter(|_| !up);
+    let error = problem.or(obstacle).or_else(|| (errno != 0).then(lost)).filter(|_| !up);
     let error = error.map(|why| messages.add(&why));
     let modem = snapshot.lines[link.index()].map(lines_report);
     let direct = card.is_some_and(own_links::LinkInterface::is_direct);
@@ -207,9 +207,14 @@ fn node_report(
             .map(|(link, base)| link_report(base, &snapshot.quality[node.index()][link.index()]))
             .collect(),
         refused: duplicate_cluster::refused(node, snapshot, facts).map(StateWord::Known),
-        why: facts.inquests.of(node).filter(|_| known.state == NodeState::Dead && !known.deaf).map(
-            |found| WhyReport { cause: found.cause.into(), text: messages.add(&found.message) },
-        ),
+        why: facts
+            .diagnoses
+            .of(node)
+            .filter(|_| known.state == NodeState::Dead && !known.deaf)
+            .map(|found| WhyReport {
+                cause: found.cause.into(),
+                text: messages.add(&found.message),
+            }),
         ..base
     }
 }

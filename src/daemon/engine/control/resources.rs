@@ -35,7 +35,7 @@ fn complete(report: &mut ResourceReport, mut known: ResourceStatus, messages: &m
     messages.absorb(&mut known.messages);
     let now = clock::now();
     let (state, why) = match known.health {
-        ResourceHealth::NotAsked => return,
+        ResourceHealth::NotRun => return,
         ResourceHealth::Runs => (ResourceState::Running, None),
         ResourceHealth::Stopped => (ResourceState::Stopped, None),
         ResourceHealth::Failed(why) => (ResourceState::Failed, Some(why)),
@@ -54,8 +54,8 @@ fn complete(report: &mut ResourceReport, mut known: ResourceStatus, messages: &m
     }
     let said = known.checks.into_iter().zip(known.check_details);
     let check = |((_, ok), known): (_, CheckStatus)| {
-        let CheckStatus { question, message, times_us, certificate_expires } = known;
-        CheckReport { text: messages.add(&message), ok, question, times_us, certificate_expires }
+        let CheckStatus { kind, message, times_us, certificate_expires } = known;
+        CheckReport { text: messages.add(&message), ok, kind, times_us, certificate_expires }
     };
     report.checks = said.filter(|((text, _), _)| !text.is_empty()).map(check).collect();
 }

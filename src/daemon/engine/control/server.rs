@@ -347,7 +347,7 @@ impl ServerLoop {
             }
             ControlCommand::UseUplink(name) => {
                 client.reply_with((self.hooks.use_uplink)(name).map(|()| {
-                    self.facts.told.want_uplink(name.map(str::to_owned));
+                    self.facts.reported.want_uplink(name.map(str::to_owned));
                     ControlReply::done(None)
                 }));
             }
@@ -530,7 +530,7 @@ impl ServerLoop {
     }
 
     fn report_reload(&self, answer: ControlReply) -> ControlReply {
-        self.facts.told.count_reload();
+        self.facts.reported.count_reload();
         self.logger.reopen();
         if answer.ok {
             let note = answer.note.as_deref().unwrap_or("applied");
@@ -541,7 +541,7 @@ impl ServerLoop {
                 format!(
                     "configuration not changed: {}; {}",
                     answer.why.as_deref().unwrap_or("it is invalid"),
-                    answer.cure.as_deref().unwrap_or("run `latido check`")
+                    answer.fix.as_deref().unwrap_or("run `latido check`")
                 ),
             );
         }

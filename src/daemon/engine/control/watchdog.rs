@@ -38,7 +38,7 @@ mod tests {
         board.choose(Fact { applies, bound, ..Fact::default() });
         let answer = test(&board, true, false);
         assert!(!answer.ok && !board.is_held_back());
-        assert!(answer.cure.expect("cure").contains("--yes-really"));
+        assert!(answer.fix.expect("cure").contains("--yes-really"));
         assert!(test(&board, true, true).ok && board.is_held_back());
         assert!(test(&board, false, true).ok && !board.is_held_back());
         assert!(!test(&WatchdogStatus::default(), true, true).ok, "there is none");

@@ -70,7 +70,7 @@ impl Engine {
         }
         if self.parts.cluster.is_copy() {
             self.parts.links.copy.note(origin);
-            self.parts.writers.notices.tell(self.now, Notice::CopyFrom(link, origin));
+            self.parts.writers.notices.log(self.now, Notice::CopyFrom(link, origin));
         }
         if let Some((node, piece)) = self.parts.cluster.piece() {
             self.parts.links.files.put(node, piece);
@@ -94,13 +94,13 @@ impl Engine {
             match opened {
                 Ok(()) => {
                     self.link_errno[link.index()] = 0;
-                    self.parts.links.troubles.note(link, None);
+                    self.parts.links.problems.note(link, None);
                     let up = self.carrier.contains(link);
                     self.feed(Input::Link { link, up }, memory);
                 }
-                Err(OpenError { why, cure: fix, message, .. }) => {
-                    let trouble = LinkProblem { why, cure: fix, message };
-                    self.parts.links.troubles.note(link, Some(trouble));
+                Err(OpenError { why, fix, message, .. }) => {
+                    let problem = LinkProblem { why, fix, message };
+                    self.parts.links.problems.note(link, Some(problem));
                 }
             }
         }
@@ -129,7 +129,7 @@ impl Engine {
         while let Some((link, loss)) = self.parts.links.ports.drop_lost() {
             if let Some(loss) = loss {
                 self.link_errno[link.index()] = errno(loss);
-                self.parts.writers.notices.tell(self.now, Notice::LinkTrouble(link, errno(loss)));
+                self.parts.writers.notices.log(self.now, Notice::LinkProblem(link, errno(loss)));
             }
             self.feed(Input::Link { link, up: false }, memory);
         }

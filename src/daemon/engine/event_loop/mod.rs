@@ -240,7 +240,7 @@ impl Engine {
             // Rearming clears the timerfd, so it need not be read.
             TIMER => self.armed = Instant::default(),
             GUARDIAN => {
-                self.parts.writers.notices.tell(self.now, Notice::SupervisorGone);
+                self.parts.writers.notices.log(self.now, Notice::SupervisorGone);
                 if let Some(guardian) = self.parts.control.guardian.take() {
                     self.parts.links.ports.forget(guardian.as_fd());
                 }
@@ -253,7 +253,7 @@ impl Engine {
         while let Some(number) = self.parts.control.signals.take() {
             match number {
                 signal::TERMINATE | signal::INTERRUPT => {
-                    self.parts.writers.notices.tell(self.now, Notice::AskedToEnd);
+                    self.parts.writers.notices.log(self.now, Notice::AskedToEnd);
                     self.parts.control.notify.stopping();
                     self.parts.control.port.begin_shutdown();
                     let command = Command::Shutdown;

@@ -90,8 +90,8 @@ impl Engine {
                     {
                         self.parts.sensors.guards.held_back(group);
                     }
-                    self.parts.writers.notices.tell(self.now, Notice::Core(event));
-                    self.parts.writers.flight.tell(self.now, event);
+                    self.parts.writers.notices.log(self.now, Notice::Core(event));
+                    self.parts.writers.flight.log(self.now, event);
                 }
                 Output::Restart => {
                     // The next engine must not resume from this state.
@@ -136,7 +136,7 @@ impl Engine {
         let written = bytes.map_or(Err(io::ErrorKind::FileTooLarge.into()), |it| memory.write(it));
         if let Err(error) = written {
             let errno = error.raw_os_error().unwrap_or(rustix::io::Errno::FBIG.raw_os_error());
-            self.parts.writers.notices.tell(self.now, Notice::CannotRemember(errno));
+            self.parts.writers.notices.log(self.now, Notice::CannotRemember(errno));
             self.parts.cluster.handle(self.now, Input::NotRemembered);
         }
     }

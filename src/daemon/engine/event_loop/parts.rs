@@ -80,7 +80,7 @@ pub(crate) struct LinkParts {
     /// The sender of frames from another cluster with our name.
     pub(crate) copy: CopySender,
     pub(crate) paths: KnownPaths,
-    pub(crate) troubles: LinkProblems,
+    pub(crate) problems: LinkProblems,
 }
 
 /// The threads that observe for the core.

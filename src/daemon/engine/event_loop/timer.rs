@@ -9,7 +9,7 @@ impl Engine {
     pub(super) fn note_lateness(&mut self) {
         let late = self.now.since(self.armed);
         if late > Duration::from_millis(10) && late > self.parts.interval {
-            self.parts.writers.notices.tell(self.now, Notice::Overslept(late));
+            self.parts.writers.notices.log(self.now, Notice::Overslept(late));
         }
     }
 

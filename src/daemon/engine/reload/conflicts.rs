@@ -4,7 +4,7 @@
 //! The core only holds back whole groups. A resource added to a running group starts at once, so it
 //! must be checked before the reload.
 use latido_api::report::{NodeReport, Report};
-use latido_config::{GroupConfig, NodeConfig, Resource, resources_told, shown_identity};
+use latido_config::{GroupConfig, NodeConfig, Resource, reported_resources, shown_identity};
 use latido_core::io::NodeState;
 
 /// The peer and group that run `resource`, unless that is `group`. `ours` is the active
@@ -35,7 +35,7 @@ fn groups_of(node: &NodeReport, ours: &NodeConfig) -> Vec<(String, Vec<String>)>
         .collect();
     for difference in &node.differences {
         let there = difference.there.as_deref();
-        let Some((name, resources)) = resources_told(&difference.what, there) else { continue };
+        let Some((name, resources)) = reported_resources(&difference.what, there) else { continue };
         groups.retain(|group| group.0 != name);
         groups.push((name, resources));
     }

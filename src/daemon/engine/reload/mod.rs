@@ -124,7 +124,7 @@ impl Reload {
         };
         let apply = move |change: ConfigChange| match trial() {
             Ok(warnings) => match change.carry_out() {
-                reply if reply.ok => ControlReply { cure: warnings, ..reply },
+                reply if reply.ok => ControlReply { fix: warnings, ..reply },
                 refusal => refusal,
             },
             Err(refusal) => refusal,

@@ -20,8 +20,8 @@ pub(crate) fn run(runtime: &Path, is_forced: bool) -> Result<Option<String>, Con
     let output = printed_by(command, LIMIT).unwrap_or_default();
     match output.lines().find_map(|line| serde_json::from_str::<ControlReply>(line).ok()) {
         Some(verdict) if verdict.ok => {
-            verdict.cure.iter().flat_map(|it| it.lines()).for_each(|line| log::warn!("{line}"));
-            Ok(verdict.cure)
+            verdict.fix.iter().flat_map(|it| it.lines()).for_each(|line| log::warn!("{line}"));
+            Ok(verdict.fix)
         }
         Some(refusal) => Err(refusal),
         None if is_forced || begun.elapsed() >= LIMIT => Ok(None),

@@ -26,17 +26,23 @@ struct HealthAlarm {
     #[serde(skip)]
     since: Option<Instant>,
     #[serde(skip)]
-    well: Option<Instant>,
+    healthy: Option<Instant>,
     unfit: Option<Message>,
 }
 
 impl HealthAlarm {
-    /// Updates the alarm with one sample. `bad` is the fault, if any, and `well` means clearly
+    /// Updates the alarm with one sample. `bad` is the fault, if any, and `healthy` means clearly
     /// healthy. A sample that is neither does not raise or clear the alarm.
-    fn update(&mut self, bad: Option<Message>, well: bool, settings: &HealthLimits, now: Instant) {
+    fn update(
+        &mut self,
+        bad: Option<Message>,
+        healthy: bool,
+        settings: &HealthLimits,
+        now: Instant,
+    ) {
         let lasted = |since: Instant, span| now.saturating_duration_since(since) >= span;
         if let Some(why) = bad {
-            self.well = None;
+            self.healthy = None;
             let since = *self.since.get_or_insert(now);
             if lasted(since, settings.lasts) {
                 self.unfit = Some(why);
@@ -44,8 +50,8 @@ impl HealthAlarm {
             return;
         }
         self.since = None;
-        if well {
-            let since = *self.well.get_or_insert(now);
+        if healthy {
+            let since = *self.healthy.get_or_insert(now);
             if lasted(since, settings.recovers) {
                 self.unfit = None;
             }
@@ -88,8 +94,8 @@ impl HealthAlarms {
         let why = msg!(unfit_throttled);
         self.throttled.update(slow.then_some(why), !slow, settings, now);
         let locked = sample.read_only.first().map(|path| msg!(unfit_read_only, path));
-        let well = locked.is_none();
-        self.read_only.update(locked, well, settings, now);
+        let healthy = locked.is_none();
+        self.read_only.update(locked, healthy, settings, now);
         if let (Some(limit), Some(errors)) = (settings.disk_errors, sample.disk_errors) {
             let before = *self.errors.get_or_insert(errors);
             let new = errors.saturating_sub(before);

@@ -223,7 +223,7 @@ impl CarrierWatcher {
                 if lost { SensorEvent::CarrierLost(id) } else { SensorEvent::Carrier(id, now) };
             self.sender.put(sense);
         }
-        for (index, (addresses, told)) in self.groups.iter_mut().enumerate() {
+        for (index, (addresses, reported)) in self.groups.iter_mut().enumerate() {
             let Some(id) = GroupId::new(index) else { continue };
             let (netlink, orders, homes) = (&mut self.netlink, &self.orders, &mut self.homes);
             let mut reached = |(address, found): &mut (AddressConfig, Option<u32>)| match &address
@@ -257,7 +257,7 @@ impl CarrierWatcher {
             let what = (Observation::Warning, Observer::Network);
             self.observations.set(index, what, guessed.take(1).collect());
             let now = all && any;
-            if std::mem::replace(told, now) != now {
+            if std::mem::replace(reported, now) != now {
                 self.sender.put(SensorEvent::Able(id, now));
             }
         }

@@ -47,9 +47,9 @@ pub(crate) fn watch(
                 Err(error) => log::warn!("cannot write the group locations for agents: {error}"),
             }
         }
-        for told in &mut all {
-            if let Some(roles) = told.news(&status) {
-                orders.tell_roles(told.id, roles);
+        for reported in &mut all {
+            if let Some(roles) = reported.news(&status) {
+                orders.report_roles(reported.id, roles);
             }
         }
         Some(POLL_INTERVAL)

@@ -89,12 +89,12 @@ pub(crate) fn start(
     threads::WIRES.start(move || {
         loop {
             for wire in &mut watched {
-                let (changed, told) = wire.update(dead, Instant::now());
+                let (changed, reported) = wire.update(dead, Instant::now());
                 if changed && !senses.put(SensorEvent::Beat(peer)) {
                     return;
                 }
                 let name = &wire.name;
-                match told {
+                match reported {
                     Some(true) => {
                         logger
                             .say(Level::Notice, format!("heartbeat wire {name}: receiving pulses"));

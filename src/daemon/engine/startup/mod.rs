@@ -120,9 +120,9 @@ impl Startup<'_> {
         let diagnoser = diagnoser(config, &guards, logger).map_err(ctx("cannot start a thread"))?;
         let stats = StatsRecorder::open(runtime, config, me, started).map_err(|e| e.to_string())?;
         let gate = self.gate(&resources);
-        let (told, copier) = self.copies(&resources, inputs.clone())?;
+        let (reported, copier) = self.copies(&resources, inputs.clone())?;
         let (watchdog, settings) = self.watched(in_force, &gate)?;
-        let mut facts = Facts { told, ..self.facts((&gate, &watchdog), &resources, started) };
+        let mut facts = Facts { reported, ..self.facts((&gate, &watchdog), &resources, started) };
         add_boards(&mut facts, &fences, &guards, &diagnoser, &stats);
         facts.kinds = self.companions(&facts, inputs.clone())?;
         resources.connect(&facts.kinds);
@@ -205,9 +205,9 @@ impl Startup<'_> {
         let (who, priority) = (who(config, me), config.realtime);
         let resources = Resources::with_priority(&config.groups, who, shared, report, priority)
             .map_err(describe)?;
-        tell_troubles(&resources, senses.clone());
+        on_repeated_failure(&resources, senses.clone());
         resources.keep_output(&runtime.path().join("output"));
-        resources.tell_scripts(&programs::for_scripts(config, runtime.path()));
+        resources.set_script_environment(&programs::for_scripts(config, runtime.path()));
         let place = (runtime, who);
         let left =
             leftovers::clear_up(config, place, &resources, &self.defects).map_err(describe)?;
@@ -381,7 +381,7 @@ impl Startup<'_> {
         // Always yield to the old daemon, which never gives way. The core ignores such conflicts
         // once the peer has been heard.
         let yields = adoption::awaits_peer(&options.state_dir);
-        resources.tell_contests(move |contest| {
+        resources.on_conflict(move |contest| {
             let AddressConflict { group, interface, ours, holder, heard } = contest;
             board.note_rival(Rival::new(group, interface, holder, clock::now(), heard));
             if yields || board.gives_way(interface, ours, &holder) {
@@ -435,9 +435,9 @@ impl Startup<'_> {
                 panel::start(&config.panel, self.handle.clone(), self.defects.clone(), logger)
             })
             .map_err(describe)?;
-        let desk = crate::children::web::place(&self.options.state_dir, config, self.me);
-        let (node, said) = (&config.nodes[self.me], (self.defects.clone(), facts.told.clone()));
-        companions::start(config, (runtime, desk), node, said, self.routing.clone(), self.threads);
+        let web = crate::children::web::place(&self.options.state_dir, config, self.me);
+        let (node, said) = (&config.nodes[self.me], (self.defects.clone(), facts.reported.clone()));
+        companions::start(config, (runtime, web), node, said, self.routing.clone(), self.threads);
         systemd_status::start(self.handle.clone(), self.threads);
         Ok(kinds)
     }
@@ -457,7 +457,7 @@ fn link_parts(
         files: facts.files.clone(),
         copy: facts.copy.clone(),
         paths: facts.paths.clone(),
-        troubles: facts.troubles.clone(),
+        problems: facts.problems.clone(),
     }
 }
 
@@ -470,7 +470,7 @@ fn add_boards(
     stats: &StatsRecorder,
 ) {
     (facts.fences, facts.references) = (fences.board().clone(), guards.board());
-    (facts.inquests, facts.gaps) = (diagnoser.board(), stats.board());
+    (facts.diagnoses, facts.gaps) = (diagnoser.board(), stats.board());
 }
 
 /// Prefixes an error with the step that failed.
@@ -479,12 +479,12 @@ fn ctx(what: &'static str) -> impl Fn(io::Error) -> String {
 }
 
 /// Reports each group's health and repeated failures to the core.
-fn tell_troubles(resources: &Resources, senses: Sender<SensorEvent>) {
+fn on_repeated_failure(resources: &Resources, senses: Sender<SensorEvent>) {
     let health = senses.clone();
-    resources.tell_health(move |group, local| _ = health.put(SensorEvent::Health(group, local)));
-    resources.tell_troubles(move |trouble| {
-        let failing = trouble.failing.map(latido_config::span);
-        let _ = senses.put(SensorEvent::Failing(trouble.group, failing));
+    resources.on_health(move |group, local| _ = health.put(SensorEvent::Health(group, local)));
+    resources.on_repeated_failure(move |problem| {
+        let failing = problem.failing.map(latido_config::span);
+        let _ = senses.put(SensorEvent::Failing(problem.group, failing));
     });
 }
 
@@ -560,9 +560,9 @@ fn control(
     let sync = file_sync::sync_hook(known.clone(), me, runtime.share()?);
     let monitor = crate::children::mon::hook(known.clone(), me, runtime.share()?);
     let tickle = crate::children::tickle::hook(config, me, runtime.share()?);
-    let desk = crate::children::web::hook(known, me, runtime.share()?);
+    let web = crate::children::web::hook(known, me, runtime.share()?);
     let (reload, restore) = (reload.hook(), Box::new(restore));
-    let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, tickle, use_uplink };
+    let hooks = ServerHooks { reload, restore, web, sync, uplink, monitor, tickle, use_uplink };
     let (server, port) = Server::start(&runtime.socket(), facts, logger.clone(), hooks)?;
     Ok((server, port))
 }

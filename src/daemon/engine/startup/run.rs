@@ -279,7 +279,7 @@ fn keep_history(
     let node = config.nodes.get(me).map_or("", String::as_str);
     let place = history::place(&options.state_dir, &config.cluster, node);
     let defects = defects.clone();
-    let notify = move |trouble: Option<&Message>| match trouble {
+    let notify = move |problem: Option<&Message>| match problem {
         Some(why) => _ = defects.set((ProblemKind::StateDir, "history"), why.clone()),
         None => defects.clear((ProblemKind::StateDir, "history")),
     };

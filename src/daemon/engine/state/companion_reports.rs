@@ -135,7 +135,7 @@ impl CompanionReports {
 
 /// Hands the companion `tickle` what has happened since it last asked.
 pub(crate) fn tickle_news(facts: &Facts) -> TickleNews {
-    let reloads = facts.told.lock().reloads;
+    let reloads = facts.reported.lock().reloads;
     TickleNews { ok: true, reloads, ended: facts.resource_board.take_ended() }
 }
 
@@ -150,7 +150,7 @@ pub(crate) fn store_peer_problems(
         return ControlReply::no(format!("there is no node {node}"), "request the settings");
     }
     let problems = (rows.to_vec(), messages.clone(), Instant::now());
-    facts.told.lock().peer_problems.insert(node.to_owned(), problems);
+    facts.reported.lock().peer_problems.insert(node.to_owned(), problems);
     ControlReply::done(None)
 }
 
@@ -172,7 +172,7 @@ pub(crate) fn store_report(
     facts: &Facts,
 ) -> ControlReply {
     if let Some(watches) = news.watches {
-        let mut reports = facts.told.lock();
+        let mut reports = facts.reported.lock();
         reports.watches = Some((watches.clone(), Instant::now()));
         // Reply with counters that show the companion when to fetch the status and reread its
         // files.
@@ -182,7 +182,7 @@ pub(crate) fn store_report(
             reports.reloads
         )));
     }
-    let on_record = facts.told.lock().on_record.clone();
+    let on_record = facts.reported.lock().on_record.clone();
     if let Some((group, OnRecord(call))) = news.group.zip(on_record) {
         call(group);
     }
@@ -197,7 +197,7 @@ pub(crate) fn store_report(
         }
         conditions.push((FileSync::condition(&sync.group), sync.behind.clone()));
         let reports = (sync.clone(), news.messages.clone(), Instant::now());
-        facts.told.lock().syncs.insert(sync.group.clone(), reports);
+        facts.reported.lock().syncs.insert(sync.group.clone(), reports);
     }
     let mut wanted = None;
     if let Some((uplinks, why)) = news.uplinks {
@@ -206,7 +206,7 @@ pub(crate) fn store_report(
             // The failure reason follows `none` with some delay.
             conditions.push((UPLINK_CONDITION.to_owned(), why.cloned()));
         }
-        let mut reports = facts.told.lock();
+        let mut reports = facts.reported.lock();
         reports.uplinks = Some((uplinks.clone(), news.messages.clone(), Instant::now()));
         reports.uplinks_ended = false;
         wanted = reports.wanted.clone();

@@ -1,6 +1,6 @@
 //! The configurations of the peers, reassembled from pieces in their heartbeats.
 use latido_api::config_differences::DifferenceReport;
-use latido_config::{ConfigDifference, name_hash, resources_told};
+use latido_config::{ConfigDifference, name_hash, reported_resources};
 use latido_core::id::NodeId;
 use latido_core::limits::VOTERS_MAX;
 use latido_core::outline::Piece;
@@ -68,9 +68,10 @@ impl OtherFiles {
 
 /// Resolves hashes to group names, using the part of the peer's configuration that is known.
 pub(crate) fn besides(groups: &[NameHash], differences: &[DifferenceReport]) -> Vec<String> {
-    let told = differences.iter().filter_map(|it| resources_told(&it.what, it.there.as_deref()));
+    let reported =
+        differences.iter().filter_map(|it| reported_resources(&it.what, it.there.as_deref()));
     let is_one = |name: &String| groups.contains(&NameHash(name_hash(name)));
-    told.map(|(name, _)| name).filter(is_one).collect()
+    reported.map(|(name, _)| name).filter(is_one).collect()
 }
 
 impl PeerText {

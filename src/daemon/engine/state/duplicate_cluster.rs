@@ -126,8 +126,11 @@ mod tests {
         let mut stranger = Stranger { node: beta, tag, ..Stranger::default() };
         snapshot.status.stranger = Some(stranger);
         let text = |snapshot: &Snapshot| foreign_cluster_text(snapshot, &facts);
-        let told = text(&snapshot);
-        assert!(told.contains("most likely beta") && told.contains("alfa, beta"), "{told}");
+        let reported = text(&snapshot);
+        assert!(
+            reported.contains("most likely beta") && reported.contains("alfa, beta"),
+            "{reported}"
+        );
         snapshot.status.nodes[1].state = NodeState::Alive;
         assert!(text(&snapshot).contains("another cluster on this network"));
         // A frame with the same voters but another cluster name, received after the last heartbeat,

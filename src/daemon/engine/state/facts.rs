@@ -60,7 +60,7 @@ pub struct Facts {
     /// The lease gate.
     pub gate: GateFact,
     /// Why links could not be opened.
-    pub troubles: LinkProblems,
+    pub problems: LinkProblems,
     /// This node's name.
     pub node: String,
     /// The devices that fence the other nodes.
@@ -74,7 +74,7 @@ pub struct Facts {
     /// Statistics of the received heartbeats.
     pub gaps: latido_node::link_stats::QualityReader,
     /// The diagnosed causes of peers becoming silent.
-    pub inquests: reachability::Diagnoses,
+    pub diagnoses: reachability::Diagnoses,
     /// The status of the watchdog.
     pub watchdog: watchdog::WatchdogStatus,
     /// Why this machine is unhealthy.
@@ -106,7 +106,7 @@ pub struct Facts {
     /// The sender of frames from another cluster with our name.
     pub copy: CopySender,
     /// The latest reports of the companions.
-    pub told: CompanionReports,
+    pub reported: CompanionReports,
     /// Whether each node has been tried with each group.
     pub trials: std::sync::Arc<super::trials::board::TrialBoard>,
     /// The tracked checks that only an owner can pass.
@@ -230,14 +230,14 @@ impl Facts {
             started,
             supervisor: None,
             gate: GateFact::Unneeded,
-            troubles: LinkProblems::default(),
+            problems: LinkProblems::default(),
             node: String::new(),
             fences: devices::FenceStatus::default(),
             references: reachability::ReferenceStatus::default(),
             heartbeat: config.source.is_heartbeat(),
             times: times(config),
             gaps: latido_node::link_stats::QualityReader::default(),
-            inquests: reachability::Diagnoses::default(),
+            diagnoses: reachability::Diagnoses::default(),
             watchdog: watchdog::WatchdogStatus::default(),
             unfit: Unfit::default(),
             conditions: Conditions::default(),
@@ -253,7 +253,7 @@ impl Facts {
             file: config.outline_text(),
             files: OtherFiles::default(),
             copy: CopySender::default(),
-            told: CompanionReports::default(),
+            reported: CompanionReports::default(),
             trials: Default::default(),
             owner_checks: Default::default(),
             paths: Default::default(),

@@ -15,7 +15,7 @@ pub struct LinkProblem {
     /// The cause.
     pub why: String,
     /// The remedy.
-    pub cure: String,
+    pub fix: String,
     /// The cause and the remedy in one message.
     pub message: Message,
 }

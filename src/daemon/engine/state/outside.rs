@@ -103,7 +103,7 @@ impl OutsideChecks {
         let (mut checks, mut tasks) = (Vec::new(), Vec::new());
         for (index, group) in config.groups.iter().enumerate() {
             let named = |outside: OutsideCheck| {
-                let name = format!("{} {}", group.name, outside.check.question.identity());
+                let name = format!("{} {}", group.name, outside.check.kind.identity());
                 let tracked =
                     facts.tracked.iter().find(|it| Some(it.track.subject()) == outside.tracked);
                 let condition = tracked.map(|it| it.condition.clone());
@@ -221,18 +221,24 @@ impl OutsideChecks {
         let (name, node) = (&self.groups[group].name, &self.node);
         for OutsideFailure { check, blame, answer, .. } in &results.failing {
             let check = &self.checks[*check];
-            let question = check.outside.check.question.text();
+            let kind = check.outside.check.kind.text();
             let has_passed = results.confirmed.contains(&check.name);
             if check.group != group {
                 continue;
             } else if has_passed && *blame == OutsideBlame::Unproven {
-                closed.push(msg!(outside_no_answer, group = name, question, node, answer));
+                closed.push(msg!(outside_no_answer, group = name, question = kind, node, answer));
             } else if has_passed && *blame == OutsideBlame::Own {
-                failing.push(msg!(outside_fails_here, group = name, question, node, answer));
+                failing.push(msg!(outside_fails_here, group = name, question = kind, node, answer));
             } else if has_passed {
-                failing.push(msg!(outside_fails, group = name, question, node, answer));
+                failing.push(msg!(outside_fails, group = name, question = kind, node, answer));
             } else if !check.outside.from_loopback {
-                unconfirmed.push(msg!(outside_unconfirmed, group = name, question, node, answer));
+                unconfirmed.push(msg!(
+                    outside_unconfirmed,
+                    group = name,
+                    question = kind,
+                    node,
+                    answer
+                ));
             }
         }
         let all = [
@@ -317,7 +323,7 @@ impl OutsideChecks {
         results.firewall_at = Some(Instant::now());
         let checks = self.checks.iter().filter(|it| it.group == index);
         let confirmed = checks.filter(|it| results.confirmed.contains(&it.name));
-        let open: Vec<_> = confirmed.filter_map(|it| it.outside.check.question.port()).collect();
+        let open: Vec<_> = confirmed.filter_map(|it| it.outside.check.kind.port()).collect();
         drop(results);
         let group = &self.groups[index];
         let closed = |(port, address)| closed_port(&group.name, &self.node, port, address);

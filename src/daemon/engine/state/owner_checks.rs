@@ -28,7 +28,7 @@ struct CheckHistory {
     role_lasted: Duration,
     /// It was failing when the group arrived.
     failed_on_arrival: bool,
-    /// The group has just arrived, and has not cured it yet. It may still pass from the last time.
+    /// The group has just arrived, and has not fixed it yet. It may still pass from the last time.
     is_starting: bool,
 }
 
@@ -175,18 +175,18 @@ mod tests {
 
     #[test]
     fn a_check_is_excused_only_after_the_arrival_of_its_group_has_cured_it() {
-        let (standby, cured) = ((false, 500, true), (true, 4, false));
-        assert!(is_excused_after(&[standby, cured]));
-        assert!(is_excused_after(&[standby, cured, (false, 5, false)]), "a slow stop");
-        assert!(is_excused_after(&[standby, cured, standby, (true, 4, true)]), "a slow start");
-        let returns = [standby, cured, (false, 2, false), (true, 0, true)];
+        let (standby, fixed) = ((false, 500, true), (true, 4, false));
+        assert!(is_excused_after(&[standby, fixed]));
+        assert!(is_excused_after(&[standby, fixed, (false, 5, false)]), "a slow stop");
+        assert!(is_excused_after(&[standby, fixed, standby, (true, 4, true)]), "a slow start");
+        let returns = [standby, fixed, (false, 2, false), (true, 0, true)];
         assert!(is_excused_after(&returns), "its stop ends just as the group returns");
-        assert!(!is_excused_after(&[standby, cured, (true, 5, true)]), "broken after its start");
-        assert!(!is_excused_after(&[standby, cured, (true, 300, true)]), "broken as the owner");
-        assert!(!is_excused_after(&[standby, cured, standby, (true, 11, true)]), "no start");
+        assert!(!is_excused_after(&[standby, fixed, (true, 5, true)]), "broken after its start");
+        assert!(!is_excused_after(&[standby, fixed, (true, 300, true)]), "broken as the owner");
+        assert!(!is_excused_after(&[standby, fixed, standby, (true, 11, true)]), "no start");
         assert!(!is_excused_after(&[standby]), "never tried");
-        assert!(!is_excused_after(&[(false, 500, false), cured]), "it passed before");
+        assert!(!is_excused_after(&[(false, 500, false), fixed]), "it passed before");
         assert!(!is_excused_after(&[standby, (true, 300, false)]), "repaired by a person");
-        assert!(!is_excused_after(&[standby, cured, (false, 500, false)]), "it passes there now");
+        assert!(!is_excused_after(&[standby, fixed, (false, 500, false)]), "it passes there now");
     }
 }

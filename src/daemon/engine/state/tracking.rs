@@ -131,7 +131,7 @@ pub(crate) fn record(
     conditions: &Conditions,
 ) {
     let (bad, ago) = (bad_for_ms.is_some(), time::Duration::from_millis(bad_for_ms.unwrap_or(0)));
-    let (name, label) = (&check.condition, check.track.check.question.text());
+    let (name, label) = (&check.condition, check.track.check.kind.text());
     let why = if answer.is_empty() { label.into() } else { msg!(labelled, label, text = answer) };
     if conditions.is_bad(name).unwrap_or(false) != bad {
         let level = if bad { Level::Warning } else { Level::Notice };

@@ -103,9 +103,9 @@ impl LeaseNote {
         waited: Duration,
         writers: StateWriters<'_>,
     ) -> io::Result<LeaseWriter> {
-        if let Err(trouble) = self.recall(cluster, waited) {
-            writers.logger.say(Level::Warning, trouble.clone());
-            writers.defects.set((ProblemKind::StateDir, "leases"), trouble);
+        if let Err(problem) = self.recall(cluster, waited) {
+            writers.logger.say(Level::Warning, problem.clone());
+            writers.defects.set((ProblemKind::StateDir, "leases"), problem);
         }
         self.start_writer(writers)
     }
@@ -147,21 +147,21 @@ impl LeaseNote {
     /// Starts the writer thread, which publishes the number of the last completed write.
     fn start_writer(mut self, writers: StateWriters<'_>) -> io::Result<LeaseWriter> {
         let done: Arc<AtomicU32> = Arc::default();
-        let tell = done.clone();
+        let notify = done.clone();
         let write = move |order: &LeaseWrite| {
             self.take(order);
-            self.write().map(|()| tell.store(order.number.0, Ordering::Release))
+            self.write().map(|()| notify.store(order.number.0, Ordering::Release))
         };
         let sender = writers.add(("leases", Level::Error), write)?;
         Ok((sender, done))
     }
 
-    fn trouble(&self, error: &io::Error) -> Message {
+    fn problem(&self, error: &io::Error) -> Message {
         msg!(leases_unsaved, path = self.file.path().display(), error)
     }
 
     fn write(&self) -> Result<(), Message> {
-        self.file.write(&self.known).map_err(|error| self.trouble(&error))
+        self.file.write(&self.known).map_err(|error| self.problem(&error))
     }
 }
 

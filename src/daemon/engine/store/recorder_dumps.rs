@@ -54,7 +54,7 @@ enum DumpTrigger {
 
 impl DumpSender {
     /// Requests a dump if `event` warrants one.
-    pub(crate) fn tell(&self, now: Instant, event: Event) {
+    pub(crate) fn log(&self, now: Instant, event: Event) {
         if weight(event).is_some() {
             // If the queue is full, a dump is already pending and will include this event.
             let _ = self.events.try_send((now, event));

@@ -78,7 +78,7 @@ fn remove(wanted: &[NotedAddress]) -> Result<Vec<String>, String> {
     let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
     let links = socket.links().map_err(|error| error.to_string())?;
     let present = socket.addresses().map_err(|error| error.to_string())?;
-    let (mut removed, mut trouble) = (Vec::new(), Vec::new());
+    let (mut removed, mut problem) = (Vec::new(), Vec::new());
     for address in present {
         let link = links.iter().find(|link| link.index == address.index);
         let name = link.map_or("?", |link| link.name.as_str());
@@ -93,7 +93,7 @@ fn remove(wanted: &[NotedAddress]) -> Result<Vec<String>, String> {
         match socket.delete_address(&address) {
             Ok(true) => removed.push(format!("{} ({name})", address.address)),
             Ok(false) => {}
-            Err(error) => trouble.push(error.to_string()),
+            Err(error) => problem.push(error.to_string()),
         }
     }
     // Remove virtual MAC interfaces that have no addresses left.
@@ -102,10 +102,10 @@ fn remove(wanted: &[NotedAddress]) -> Result<Vec<String>, String> {
         if !left.iter().any(|address| address.index == link.index)
             && let Err(why) = virtual_mac::remove_link(&mut socket, link)
         {
-            trouble.push(why.into());
+            problem.push(why.into());
         }
     }
-    if trouble.is_empty() { Ok(removed) } else { Err(trouble.join("; ")) }
+    if problem.is_empty() { Ok(removed) } else { Err(problem.join("; ")) }
 }
 
 #[cfg(test)]

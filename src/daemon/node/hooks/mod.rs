@@ -15,7 +15,9 @@ use crate::logging::{EventNames, LogMessage, Notice};
 use latido_api::Names;
 use latido_core::io::{Event, LinkState, Proof, Reason, StopReason};
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{Child, ChildExit, spawn_to_stay, spawn_told, wait_readable};
+use latido_platform::process::{
+    Child, ChildExit, spawn_to_stay, spawn_with_closed_input, wait_readable,
+};
 use latido_platform::user_program;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::fs::{FlockOperation, OFlags, flock};
@@ -364,8 +366,8 @@ fn call_once(calls: &HookSettings, payload: &HookEvent) -> Result<(), String> {
     let mut command = user_program::command(program);
     command.args(&calls.program[1..]).envs(calls.environment.iter().cloned());
     command.envs(payload.variables());
-    let started =
-        spawn_told(command, &payload.line()).map_err(|error| format!("cannot start: {error}"))?;
+    let started = spawn_with_closed_input(command, &payload.line())
+        .map_err(|error| format!("cannot start: {error}"))?;
     await_exit(started, program, calls.timeout)
 }
 

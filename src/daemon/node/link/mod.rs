@@ -127,14 +127,14 @@ pub struct OpenError {
     /// The cause.
     pub why: String,
     /// The suggested fix.
-    pub cure: String,
+    pub fix: String,
     /// The cause and the fix as one message.
     pub message: Message,
 }
 
 impl fmt::Display for OpenError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "link {}: {}; {}", self.link, self.why, self.cure)
+        write!(f, "link {}: {}; {}", self.link, self.why, self.fix)
     }
 }
 
@@ -150,17 +150,17 @@ pub fn unsuitable(link: &latido_config::Link) -> Option<OpenError> {
 /// An [`OpenError`] without the link's name.
 struct OpenFailure {
     why: Message,
-    cure: Message,
+    fix: Message,
 }
 
 impl OpenFailure {
     fn new(why: Message, fix: Message) -> Self {
-        OpenFailure { why, cure: fix }
+        OpenFailure { why, fix }
     }
 
     fn of(self, link: &latido_config::Link) -> OpenError {
-        let message = Message::join([&self.why, &self.cure], "; ");
-        OpenError { link: link.name.clone(), why: self.why.into(), cure: self.cure.into(), message }
+        let message = Message::join([&self.why, &self.fix], "; ");
+        OpenError { link: link.name.clone(), why: self.why.into(), fix: self.fix.into(), message }
     }
 }
 

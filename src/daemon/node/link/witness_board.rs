@@ -117,5 +117,5 @@ impl BoardCable {
 }
 
 fn describe_failure(obstacle: &OpenFailure) -> String {
-    format!("{}; {}", obstacle.why, obstacle.cure)
+    format!("{}; {}", obstacle.why, obstacle.fix)
 }

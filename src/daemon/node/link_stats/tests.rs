@@ -72,14 +72,15 @@ fn a_replay_has_no_more_false_alarms_than_predicted() {
         let recommended = advice.recommended.unwrap_or_else(|| panic!("{name}: nothing"));
         assert!(advice.verdict == Confidence::Enough, "{name}: {advice:?}");
         // The recommended dead time, and some that are too short for some of the networks.
-        let told = [110_000, 130_000, 170_000, 230_000, 400_000, 700_000].map(|dead_us| {
+        let reported = [110_000, 130_000, 170_000, 230_000, 400_000, 700_000].map(|dead_us| {
             (
                 dead_us,
                 advise(&measured, &CurrentTiming { dead_us, ..now() }, 1.0).alarms_per_year_now,
             )
         });
-        let all = told.into_iter().chain([(recommended.dead_us, advice.alarms_per_year)]);
-        let mut all: Vec<(u64, f64, f64)> = all.map(|(dead, told)| (dead, told, 0.0)).collect();
+        let all = reported.into_iter().chain([(recommended.dead_us, advice.alarms_per_year)]);
+        let mut all: Vec<(u64, f64, f64)> =
+            all.map(|(dead, reported)| (dead, reported, 0.0)).collect();
         let mut time = 0.0;
         for _ in 0..REPLAYED {
             let gap = draw(&mut random);
@@ -88,11 +89,14 @@ fn a_replay_has_no_more_false_alarms_than_predicted() {
                 *alarms += f64::from(u8::from(gap >= *dead as f64));
             }
         }
-        for (dead, told, alarms) in all {
+        for (dead, reported, alarms) in all {
             // Allow three standard deviations of the measured and replayed samples.
-            let told = told / YEAR * time;
-            let chance = 3.0 * (told * (1.0 + REPLAYED as f64 / MEASURED as f64)).sqrt() + 1.0;
-            assert!(alarms <= told + chance, "{name}, {dead} µs: {alarms} alarms, told {told}");
+            let reported = reported / YEAR * time;
+            let chance = 3.0 * (reported * (1.0 + REPLAYED as f64 / MEASURED as f64)).sqrt() + 1.0;
+            assert!(
+                alarms <= reported + chance,
+                "{name}, {dead} µs: {alarms} alarms, told {reported}"
+            );
         }
     }
 }

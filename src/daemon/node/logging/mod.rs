@@ -35,7 +35,7 @@ pub enum Notice {
     /// An event of the core.
     Core(Event),
     /// A link cannot be opened or was lost, with the kernel's `errno`.
-    LinkTrouble(LinkId, i32),
+    LinkProblem(LinkId, i32),
     /// Frames from this source belong to another cluster with our name and key.
     CopyFrom(LinkId, Origin),
     /// The event loop woke up this much too late.

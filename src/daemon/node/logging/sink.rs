@@ -59,7 +59,7 @@ struct LogFile {
     file: Option<File>,
     tried: Option<Instant>,
     /// Why the last write failed.
-    trouble: Option<Message>,
+    problem: Option<Message>,
 }
 
 impl LogFile {
@@ -71,8 +71,8 @@ impl LogFile {
         let Some(path) = &self.path else { return };
         self.tried = Some(clock::now());
         match append_to(path) {
-            Ok(file) => (self.file, self.trouble) = (Some(file), None),
-            Err(why) => (self.file, self.trouble) = (None, Some(why)),
+            Ok(file) => (self.file, self.problem) = (Some(file), None),
+            Err(why) => (self.file, self.problem) = (None, Some(why)),
         }
     }
 
@@ -92,7 +92,7 @@ impl LogFile {
             self.open();
         }
         let (Some(file), Some(path)) = (&mut self.file, &self.path) else { return };
-        self.trouble =
+        self.problem =
             file.write_all(text).err().map(|error| msg!(log_file_write_failed, path, error));
     }
 }
@@ -108,7 +108,7 @@ pub(super) struct LogLine<'a> {
 }
 
 impl Sinks {
-    /// Opens all sinks. A file that cannot be opened is skipped; see [`Sinks::trouble`].
+    /// Opens all sinks. A file that cannot be opened is skipped; see [`Sinks::problem`].
     pub(super) fn open(settings: LogSettings) -> (Sinks, Vec<String>) {
         let mut sinks = Sinks {
             facility: settings.log.syslog.as_deref().and_then(facility).unwrap_or(3),
@@ -165,11 +165,11 @@ impl Sinks {
     }
 
     /// The current log file error, if any.
-    pub(super) fn trouble(&self) -> Option<Message> {
-        self.file.trouble.clone().or_else(|| self.debug_file.trouble.clone())
+    pub(super) fn problem(&self) -> Option<Message> {
+        self.file.problem.clone().or_else(|| self.debug_file.problem.clone())
     }
 
-    /// Writes a line to all matching sinks. Failed writes are not retried; see [`Sinks::trouble`].
+    /// Writes a line to all matching sinks. Failed writes are not retried; see [`Sinks::problem`].
     pub(super) fn write(&mut self, line: LogLine<'_>) {
         if self.settings.journal {
             let text = journal(line);
@@ -378,7 +378,7 @@ mod tests {
     fn a_file_that_cannot_be_opened_is_reported_with_a_fix() {
         let log = Log { file: Some("/nonexistent/latido/log".into()), ..Log::default() };
         let (sinks, _) = Sinks::open(LogSettings { log, journal: true });
-        let reported = sinks.trouble().expect("told");
+        let reported = sinks.problem().expect("told");
         assert!(reported.contains("/nonexistent/latido/log"), "{reported}");
         assert!(reported.contains("writable"), "{reported}");
     }
@@ -388,14 +388,14 @@ mod tests {
         // Every write to /dev/full fails with ENOSPC.
         let log = Log { file: Some("/dev/full".into()), ..Log::default() };
         let (mut sinks, complaints) = Sinks::open(LogSettings { log, journal: false });
-        assert!(complaints.is_empty() && sinks.trouble().is_none());
+        assert!(complaints.is_empty() && sinks.problem().is_none());
         sinks.write(line(Level::Info, "lost"));
-        let trouble = sinks.trouble().expect("told");
-        assert!(trouble.contains("/dev/full") && trouble.contains("free up space"), "{trouble}");
+        let problem = sinks.problem().expect("told");
+        assert!(problem.contains("/dev/full") && problem.contains("free up space"), "{problem}");
         sinks.file = LogFile::new(Some("/dev/null".into()));
         sinks.file.open();
         sinks.write(line(Level::Info, "there"));
-        assert_eq!(sinks.trouble(), None);
+        assert_eq!(sinks.problem(), None);
     }
 
     #[test]

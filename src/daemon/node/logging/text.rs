@@ -40,7 +40,7 @@ pub fn event(event: Event, names: &Names) -> LogMessage {
 pub(super) fn notice(notice: Notice, names: &Names) -> LogMessage {
     LogMessage::new(match notice {
         Notice::Core(inner) => describe(inner, names),
-        Notice::LinkTrouble(link, errno) => {
+        Notice::LinkProblem(link, errno) => {
             let (link, error) = (names.link(link), io::Error::from_raw_os_error(errno));
             (Level::Warning, msg!(event_link_error, link, error))
         }
@@ -73,7 +73,7 @@ pub(super) fn source(notice: Notice) -> u64 {
                 discriminant(&doubt).hash(&mut source);
             }
         }
-        Notice::LinkTrouble(link, _) | Notice::CopyFrom(link, _) => link.hash(&mut source),
+        Notice::LinkProblem(link, _) | Notice::CopyFrom(link, _) => link.hash(&mut source),
         Notice::Overslept(_)
         | Notice::SupervisorGone
         | Notice::CannotRemember(_)

@@ -89,13 +89,13 @@ pub struct NoticeSender {
 
 impl NoticeSender {
     /// Logs what happened at `now`. Dropped notices are counted.
-    pub fn tell(&mut self, now: Instant, notice: Notice) {
+    pub fn log(&mut self, now: Instant, notice: Notice) {
         if !self.offer(now, notice) {
             self.shared.lost.fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    /// Like `tell`, for a caller that retries. Returns false if the queue is full.
+    /// Like `log`, for a caller that retries. Returns false if the queue is full.
     pub fn offer(&mut self, now: Instant, notice: Notice) -> bool {
         let queued = self.queue.enqueue((now, notice)).is_ok();
         self.shared.ring();
@@ -151,13 +151,13 @@ impl Logger {
     }
 
     /// The current log file error, if any.
-    pub fn trouble(&self) -> Option<String> {
+    pub fn problem(&self) -> Option<String> {
         self.file_problem().map(String::from)
     }
 
     /// The current log file error, as a translatable message.
     pub fn file_problem(&self) -> Option<Message> {
-        self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.shared.problem.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Enables hooks or notify programs.
@@ -289,7 +289,7 @@ struct LoggerShared {
     names: Mutex<Arc<Names>>,
     history: History,
     /// The current log file error, if any.
-    trouble: Mutex<Option<Message>>,
+    problem: Mutex<Option<Message>>,
     hooks: Mutex<Vec<HookSender>>,
     journal: OnceLock<Journal>,
     periods: OnceLock<PeriodFile>,
@@ -325,7 +325,7 @@ pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, No
         orderly: AtomicBool::new(false),
         names: Mutex::new(Arc::new(names)),
         history: History::default(),
-        trouble: Mutex::default(),
+        problem: Mutex::default(),
         hooks: Mutex::default(),
         journal: OnceLock::new(),
         periods: OnceLock::new(),
@@ -347,7 +347,7 @@ pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, No
         recorder,
         has_resumed: false,
     };
-    threads::TELL.start(move || writer.run())?;
+    threads::LOG.start(move || writer.run())?;
     let log_handle = Logger { records: sender, shared: shared.clone() };
     for complaint in complaints {
         log_handle.say(Level::Warning, complaint);
@@ -499,13 +499,13 @@ impl LogWriter {
     /// Reports an unwritable log file to the other sinks, once an hour.
     fn check_files(&mut self) {
         self.sinks.follow();
-        let trouble = self.sinks.trouble();
-        let mut shown = self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner);
-        if *shown != trouble {
-            shown.clone_from(&trouble);
+        let problem = self.sinks.problem();
+        let mut shown = self.shared.problem.lock().unwrap_or_else(PoisonError::into_inner);
+        if *shown != problem {
+            shown.clone_from(&problem);
         }
         drop(shown);
-        let Some(text) = trouble else { return };
+        let Some(text) = problem else { return };
         let now = std::time::Instant::now();
         if self.warned_at.is_some_and(|warned_at| now.duration_since(warned_at) < WARNING_INTERVAL)
         {
@@ -585,7 +585,7 @@ mod tests {
         let mut scene = scene();
         for index in 0..2 {
             let node = NodeId::new(index).expect("in range");
-            scene.notices.tell(Instant::from_micros(7), Notice::Core(Event::NodeAlive(node)));
+            scene.notices.log(Instant::from_micros(7), Notice::Core(Event::NodeAlive(node)));
         }
         scene.log_handle.say(Level::Debug, "not wanted");
         let log_handle = scene.log_handle.clone();
@@ -604,7 +604,7 @@ mod tests {
         let node = NodeId::default();
         let late = Event::NodeLate(node, Duration::from_millis(5));
         for index in 0..20_000u64 {
-            scene.notices.tell(Instant::from_micros(index), Notice::Core(late));
+            scene.notices.log(Instant::from_micros(index), Notice::Core(late));
             scene.log_handle.say(Level::Warning, format!("frame {index} of a stranger"));
         }
         let log_handle = scene.log_handle.clone();
@@ -634,6 +634,6 @@ mod tests {
         let past: Vec<String> =
             log_handle.history().last(9).into_iter().map(|past| past.text).collect();
         assert_eq!(past, [failure]);
-        assert_eq!(log_handle.trouble(), None);
+        assert_eq!(log_handle.problem(), None);
     }
 }

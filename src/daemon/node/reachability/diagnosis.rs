@@ -116,7 +116,7 @@ impl Diagnoser {
             moving: config.addresses().map(|it| (it.address, it.interface.clone())).collect(),
             references,
         };
-        threads::INQUEST.start(move || examiner.run(notify))?;
+        threads::DIAGNOSIS.start(move || examiner.run(notify))?;
         Ok(Diagnoser { cases, board, back })
     }
 

@@ -27,7 +27,7 @@ pub fn obstacles(group: &GroupConfig, all: &[GroupConfig], how: Inspection) -> V
     for (index, resource) in group.resources.iter().enumerate() {
         let own = of_resource(resource, &earlier, how).err();
         let checks = resource.checks.iter().filter(|_| how == Inspection::Files);
-        let checks = checks.filter_map(|check| match &check.question {
+        let checks = checks.filter_map(|check| match &check.kind {
             CheckKind::Exec { command, user } => {
                 programs::check(command, user.as_deref(), &earlier).err()
             }

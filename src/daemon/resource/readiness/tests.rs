@@ -106,13 +106,13 @@ fn a_unit_is_judged_by_what_systemd_shows() {
         )
     };
     let start = |path: &str| format!("ExecStart={{ path={path} ; argv[]=x ; ignore_errors=no }}\n");
-    let well = format!("Id=web.service\nLoadState=loaded\n{}User=\n", start("/bin/sh"));
+    let healthy = format!("Id=web.service\nLoadState=loaded\n{}User=\n", start("/bin/sh"));
     let dynamic = "User=no-such-user\nDynamicUser=yes\n";
     let optional = "EnvironmentFiles=/no/env (ignore_errors=yes)\nWorkingDirectory=!/no/dir\n";
     let made = "WorkingDirectory=/var/lib/no-web\nStateDirectory=no-web\n";
     let image = format!("{}RootImage=/web.raw\n", start("/no/web"));
     let bound = format!("{}BindReadOnlyPaths=/opt/web:/no\n", start("/no/web"));
-    for shown in ["", &bound, &well, dynamic, optional, made, &image, &start("sh")] {
+    for shown in ["", &bound, &healthy, dynamic, optional, made, &image, &start("sh")] {
         assert_eq!(evaluate(shown), Ok(()), "{shown}");
     }
     for (shown, words) in [

@@ -2,7 +2,8 @@
 use super::*;
 use latido_testing::{assert_keeps, dir_with};
 
-const SAMPLE: &[u8] = include_bytes!("../../../../tests/stored/seat-1/0.4.0/witness-5e530aed.votes");
+const SAMPLE: &[u8] =
+    include_bytes!("../../../../tests/stored/seat-1/0.4.0/witness-5e530aed.votes");
 
 #[test]
 fn a_stored_note_names_the_holder_of_the_seat() {

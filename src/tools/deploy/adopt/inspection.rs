@@ -7,7 +7,7 @@ use latido_config::{ConfigSource, HA_DIR, NodeConfig, Resource, ResourceSpec, mi
 use latido_core::id::{GroupId, GroupSet};
 use latido_import::{HostFiles, LocalFiles, load};
 use latido_inspect::check::LocalNetwork;
-use latido_inspect::check::now::{ask_servers, ask_tracked};
+use latido_inspect::check::now::{run_server_checks, run_tracked};
 use latido_inspect::old_daemons::{OldDaemon, OldProgram};
 use latido_node::run_dir::Adoption;
 use latido_platform::netlink::Interface;
@@ -140,9 +140,9 @@ fn readiness(
     if !checks {
         return Ok(found);
     }
-    for (check, asked) in ask_tracked(&config, me) {
-        let Some(text) = asked.failure() else { continue };
-        let mut is_serious = matches!(asked.answer, Err(CheckError::NotAsked(_)));
+    for (check, ran) in run_tracked(&config, me) {
+        let Some(text) = ran.failure() else { continue };
+        let mut is_serious = matches!(ran.answer, Err(CheckError::NotRun(_)));
         for id in check.groups.iter().filter_map(|(index, _)| GroupId::new(*index)) {
             found.failing.set(id, true);
             is_serious |= found.owned.contains(id);
@@ -150,7 +150,7 @@ fn readiness(
         found.failures.push((text, is_serious));
     }
     for service in &config.balance.services {
-        let why = ask_servers(service, &service.servers);
+        let why = run_server_checks(service, &service.servers);
         let text = why.map(|why| format!("no real server of {} is up: {why}", service.rule.key));
         found.failures.extend(text.map(|text| (text, true)));
     }

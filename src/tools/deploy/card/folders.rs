@@ -171,7 +171,7 @@ fn config(args: &FolderOptions, here: Option<usize>) -> Result<String, String> {
         links: &links,
         address: &args.address,
         interface: &interface,
-        page: cfg!(feature = "desk"),
+        page: cfg!(feature = "web"),
     };
     Ok(template.text())
 }

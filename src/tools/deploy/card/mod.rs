@@ -29,7 +29,7 @@ pub type CardSteps = Vec<String>;
 
 /// The findings that a person should read, one on each line with its fix.
 fn remarks(findings: &[Finding]) -> Vec<String> {
-    let line = |found: &Finding| match (found.level, found.cure.as_str()) {
+    let line = |found: &Finding| match (found.level, found.fix.as_str()) {
         (FindingLevel::Note, "") => found.what.clone(),
         (level, fix) => format!("{}: {}; {fix}", level.word(), found.what),
     };
@@ -39,7 +39,7 @@ fn remarks(findings: &[Finding]) -> Vec<String> {
 /// The error for the faults among `findings`, if there are any.
 fn refuse_faults(findings: &[Finding]) -> Result<(), String> {
     let faults = findings.iter().filter(|it| it.level == FindingLevel::Fault);
-    let faults = Vec::from_iter(faults.map(|it| format!("{}; {}", it.what, it.cure)));
+    let faults = Vec::from_iter(faults.map(|it| format!("{}; {}", it.what, it.fix)));
     if faults.is_empty() { Ok(()) } else { Err(faults.join("\n")) }
 }
 

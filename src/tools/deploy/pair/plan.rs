@@ -475,7 +475,7 @@ fn new_config(
         links: &links,
         address: &address,
         interface: &discovery::for_both(machines, [&lan[0].name, &lan[1].name]),
-        page: cfg!(feature = "desk"),
+        page: cfg!(feature = "web"),
     };
     Ok(FileContents::new(&template.text(), 0o644))
 }

@@ -121,7 +121,7 @@ pub(super) fn load(draft: &ConfigDraft) -> Result<LoadedDraft, String> {
         )
     })?;
     let mut warnings = loaded.diagnostics;
-    warnings.iter_mut().for_each(|found| found.cure = found.cure.replace(&path, &draft.path));
+    warnings.iter_mut().for_each(|found| found.fix = found.fix.replace(&path, &draft.path));
     Ok(LoadedDraft { config, node, warnings })
 }
 
@@ -136,7 +136,7 @@ pub(super) fn summarise(draft: &ConfigDraft) -> Result<ConfigSummary, String> {
             }
         }
     }
-    let page_url = config.desk.page.as_ref().and_then(|page| {
+    let page_url = config.web.page.as_ref().and_then(|page| {
         let mut at = *page.listen.first()?;
         if at.ip().is_unspecified() {
             at.set_ip(addresses.first()?.parse().ok()?);
@@ -186,22 +186,22 @@ pub(super) fn examine(draft: &ConfigDraft, how: InspectionOptions) -> Result<Vec
         }
     };
     for found in warnings {
-        add(found.message, found.cure, found.stops_group);
+        add(found.message, found.fix, found.stops_group);
     }
     let probe =
         if how.adopting { DuplicateSearch::Adopting } else { DuplicateSearch::Except(&how.owned) };
     for found in machine_findings(&config, node, probe) {
-        add(found.message, found.cure, true);
+        add(found.message, found.fix, true);
     }
     for found in machine_advice(&config) {
-        add(found.message, found.cure, false);
+        add(found.message, found.fix, false);
     }
     if how.doctor {
         let root = Path::new("/");
         let profile = latido_inspect::board::detect(root).1;
         for found in doctor::diagnose(root, profile.as_ref(), Some(&config), how.adopting) {
             if found.level >= FindingLevel::Warning {
-                add(found.what, found.cure, found.level == FindingLevel::Fault);
+                add(found.what, found.fix, found.level == FindingLevel::Fault);
             }
         }
     }

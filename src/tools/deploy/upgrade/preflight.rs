@@ -42,7 +42,7 @@ pub(super) fn check(
     let mut count = 0;
     for member in members {
         let (node, mut problems) = (member.name(), new_check(member)?);
-        problems.extend(unwell(member));
+        problems.extend(unhealthy(member));
         let step = steps.iter().find(|step| step.member.name() == node);
         if let Some(step) = step.filter(|step| step.activation == Activation::Restart) {
             problems.extend(restart_risks(step)?);
@@ -85,7 +85,7 @@ fn new_check(member: &ClusterMember<'_>) -> Result<Vec<Message>, String> {
 }
 
 /// The missing voters and the outages that a node sees.
-fn unwell(member: &ClusterMember<'_>) -> Vec<Message> {
+fn unhealthy(member: &ClusterMember<'_>) -> Vec<Message> {
     let Some(status) = &member.status else { return Vec::new() };
     let silent = status.nodes.iter().chain(&status.witnesses).filter(|it| !it.me && !it.is_heard());
     let down = status.groups.iter().filter(|it| !it.stopped_by_hand && !is_serving(it));

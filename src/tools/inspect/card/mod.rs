@@ -40,7 +40,7 @@ struct CardVerdict(Vec<Finding>);
 
 impl CardVerdict {
     fn add(&mut self, topic: &'static str, level: FindingLevel, what: String, fix: &str) {
-        self.0.push(Finding { topic, level, what, cure: fix.to_owned() });
+        self.0.push(Finding { topic, level, what, fix: fix.to_owned() });
     }
 
     fn good(&mut self, topic: &'static str, what: String) {

@@ -62,7 +62,7 @@ impl TestCard {
         let (profile, boot, additions) = (profile.as_ref(), boot.as_ref(), Some(&self.folder));
         let found = judge(&CardView { profile, boot, root: None, additions, config: None });
         let found = found.into_iter().filter(|it| it.level >= least);
-        found.map(|it| format!("{}: {}; {}\n", it.level.word(), it.what, it.cure)).collect()
+        found.map(|it| format!("{}: {}; {}\n", it.level.word(), it.what, it.fix)).collect()
     }
 }
 

@@ -183,7 +183,7 @@ fn features(config: &NodeConfig) -> Vec<(String, String, Vec<UnitNeed>)> {
 /// notifications run.
 fn programs(config: &NodeConfig) -> (bool, Vec<String>) {
     let (mut sends_mail, mut programs) = (false, Vec::new());
-    for notify in &config.desk.notify {
+    for notify in &config.web.notify {
         match &notify.way {
             NotifyMethod::Mail(mail) => sends_mail |= mail.server.is_none(),
             NotifyMethod::Exec { command } => programs.extend(command.first().cloned()),
@@ -198,7 +198,7 @@ fn programs(config: &NodeConfig) -> (bool, Vec<String>) {
         config.groups.iter().flat_map(|it| &it.notify).filter_map(|it| it.command.first().cloned()),
     );
     for check in checks.chain(plan.services().filter_map(|(_, service)| service.check.as_ref())) {
-        if let CheckKind::Exec { command, .. } = &check.question {
+        if let CheckKind::Exec { command, .. } = &check.kind {
             programs.extend(command.first().cloned());
         }
     }

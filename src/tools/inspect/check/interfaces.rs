@@ -429,7 +429,7 @@ mod tests {
         let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file.clone()));
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let found = check(&config, &here()).into_iter();
-        found.map(|one| format!("{}; {}", one.message, one.cure)).collect()
+        found.map(|one| format!("{}; {}", one.message, one.fix)).collect()
     }
 
     #[test]

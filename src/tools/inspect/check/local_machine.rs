@@ -16,7 +16,7 @@ pub(crate) struct HostFinding {
     pub(crate) severity: Severity,
     pub(crate) word: String,
     pub(crate) message: String,
-    pub(crate) cure: String,
+    pub(crate) fix: String,
 }
 
 /// The floating addresses to probe for duplicates. An address that a node owns is no conflict.
@@ -34,12 +34,12 @@ pub enum DuplicateSearch<'a> {
 impl HostFinding {
     pub(super) fn warning(word: &str, message: impl Into<String>, fix: impl Into<String>) -> Self {
         let (message, fix) = (message.into(), fix.into());
-        HostFinding { severity: Severity::Warning, word: word.to_owned(), message, cure: fix }
+        HostFinding { severity: Severity::Warning, word: word.to_owned(), message, fix }
     }
 
     /// Converts the finding to a diagnostic with a file position.
     pub(super) fn into_diagnostic(self, config: &NodeConfig) -> Diagnostic {
-        about(&config.source, &self.word, self.severity, &self.message, &self.cure)
+        about(&config.source, &self.word, self.severity, &self.message, &self.fix)
     }
 }
 
@@ -144,7 +144,7 @@ pub(crate) fn findings(
     let mut found = Vec::new();
     let own = match latido_resource::find_own_address(config) {
         Ok(own) => {
-            own.map(|own| HostFinding::warning(&own.address.to_string(), own.problem(), own.cure))
+            own.map(|own| HostFinding::warning(&own.address.to_string(), own.problem(), own.fix))
         }
         Err(why) => Some(HostFinding::warning("", why, "see `ip address`")),
     };
@@ -193,7 +193,7 @@ pub(crate) fn findings(
         {
             let message = format!("link {}: {}", why.link, why.why);
             let word = link.medium.interface().unwrap_or_default();
-            found.push(HostFinding::warning(word, message, why.cure));
+            found.push(HostFinding::warning(word, message, why.fix));
         }
     }
     for name in fence::missing(&config.fencing) {

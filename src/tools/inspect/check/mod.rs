@@ -45,7 +45,7 @@ pub struct CheckedConfigs {
     /// The differences between the configurations.
     pub differences: Vec<String>,
     /// The fix for each difference.
-    pub cures: Vec<String>,
+    pub fixes: Vec<String>,
     /// Whether the lease gate is available here.
     pub gate: Tried,
     /// Informational notes about this machine.
@@ -149,13 +149,13 @@ pub fn check_as(sources: Vec<ConfigSource>, node: Option<&str>) -> CheckedConfig
                 }
                 // The nodes can communicate, but not over every configured link.
                 let message = format!("the nodes differ in {}", difference.what);
-                let found = about(source, &word, Severity::Warning, &message, &difference.cure);
+                let found = about(source, &word, Severity::Warning, &message, &difference.fix);
                 diagnostics.push(found);
             }
         }
     }
-    let (differences, fixes) = differing.into_iter().map(|one| (one.what, one.cure)).unzip();
-    CheckedConfigs { checked, differences, cures: fixes, gate: Tried::default(), notes: Vec::new() }
+    let (differences, fixes) = differing.into_iter().map(|one| (one.what, one.fix)).unzip();
+    CheckedConfigs { checked, differences, fixes, gate: Tried::default(), notes: Vec::new() }
 }
 
 /// Names of the nodes with these indices.

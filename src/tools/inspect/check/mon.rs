@@ -36,8 +36,8 @@ pub(super) fn look_here(config: &NodeConfig) -> Vec<Diagnostic> {
             warn(&why, "create the user, or set another in [monitor]");
         }
     }
-    let tells = |line: &str| line.split_whitespace().next() == Some("notify.alert");
-    if config.desk.notify.is_empty() && plan.services().any(|(_, it)| it.alerts().any(tells)) {
+    let notifies = |line: &str| line.split_whitespace().next() == Some("notify.alert");
+    if config.web.notify.is_empty() && plan.services().any(|(_, it)| it.alerts().any(notifies)) {
         warn("no notification is sent when a watched service fails", "add a [[notify]]");
     }
     let lines: BTreeSet<&str> = plan.services().flat_map(|(_, it)| it.alerts()).collect();

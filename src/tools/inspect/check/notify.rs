@@ -9,12 +9,12 @@ use std::path::Path;
 /// Warnings about the `[[notify]]` and `[[ddns]]` tables.
 pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
-    for ddns in &config.desk.ddns {
+    for ddns in &config.web.ddns {
         found.extend(secret_file(&ddns.login.password_file));
         let ca = ddns.ca.as_ref();
         found.extend(ca.and_then(|ca| missing(&ca.file, "give the path of the CA certificate")));
     }
-    for notify in &config.desk.notify {
+    for notify in &config.web.notify {
         let (login, secret, ca) = match &notify.way {
             NotifyMethod::Mail(mail) => {
                 found.extend(mail.server.is_none().then(sendmail).flatten());

@@ -219,7 +219,7 @@ mod tests {
         };
         let resource = Resource::new(ResourceSpec::Ocf(ocf.clone()));
         let found = compare(&resource, &ocf, &AgentMetadata::read(TEXT));
-        found.into_iter().map(|one| (one.message, one.cure)).collect()
+        found.into_iter().map(|one| (one.message, one.fix)).collect()
     }
 
     #[test]

@@ -12,13 +12,13 @@ use std::path::{Path, PathBuf};
 /// Warnings about `[page]`, and about features that need the web companion if it is not built in.
 pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
-    if cfg!(not(feature = "desk")) && config.desk.is_wanted() {
+    if cfg!(not(feature = "web")) && config.web.is_wanted() {
         let message = "this build has no status page, metrics, notifications or dynamic DNS";
         let fix =
             "build with the default features, or remove [page], [metrics], [[notify]] and [[ddns]]";
         found.push(HostFinding::warning("desk", message, fix));
     }
-    let Some(page) = &config.desk.page else { return found };
+    let Some(page) = &config.web.page else { return found };
     let users = page.users.display().to_string();
     if page.users.exists() {
         found.extend(secret_file(&page.users));
@@ -38,8 +38,8 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
 
 /// Problems that make the page unreachable now or soon: its certificate, and ports in use.
 fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
-    let page = config.desk.page.as_ref();
-    let metrics = config.desk.metrics.iter().flat_map(|metrics| &metrics.listen);
+    let page = config.web.page.as_ref();
+    let metrics = config.web.metrics.iter().flat_map(|metrics| &metrics.listen);
     let addresses = page.into_iter().flat_map(|page| &page.listen).chain(metrics);
     let addresses: BTreeSet<&SocketAddr> = addresses.collect();
     let ports = addresses.into_iter().filter(|at| is_taken(**at)).map(|at| {
@@ -52,17 +52,17 @@ fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
 
 /// The problems that make the status page unreachable, each with its fix, for `latido doctor`.
 pub fn page_obstacles(config: &NodeConfig) -> Vec<(String, String)> {
-    obstacles(config).into_iter().map(|found| (found.message, found.cure)).collect()
+    obstacles(config).into_iter().map(|found| (found.message, found.fix)).collect()
 }
 
-#[cfg(feature = "desk")]
+#[cfg(feature = "web")]
 fn bad_certificate(tls: &Tls) -> Option<HostFinding> {
     let Tls::Given { certificate, key } = tls else { return None };
     let [why, fix] = latido_web::certificate_problem(certificate, key)?;
     Some(HostFinding::warning(&certificate.display().to_string(), why, fix))
 }
 
-#[cfg(not(feature = "desk"))]
+#[cfg(not(feature = "web"))]
 fn bad_certificate(_: &Tls) -> Option<HostFinding> {
     None
 }

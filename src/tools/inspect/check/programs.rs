@@ -58,7 +58,7 @@ pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<HostFinding> {
     let supports_https = latido_checks::supports_https();
     let mut found: Vec<HostFinding> = Vec::new();
     for check in config.balance.checks() {
-        let (word, why) = match &check.question {
+        let (word, why) = match &check.kind {
             CheckKind::Exec { command, user } => (
                 command.first().map_or("", String::as_str),
                 server_check_obstacle(command, user.as_deref()),
@@ -87,7 +87,7 @@ pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
         found.extend(finding.filter(|it| !found.contains(it)));
     };
     for tracked in config.tracked_checks(node) {
-        if let CheckKind::Exec { command, user } = &tracked.track.check.question {
+        if let CheckKind::Exec { command, user } = &tracked.track.check.kind {
             examine(
                 command,
                 server_check_obstacle(command, user.as_deref()),
@@ -151,8 +151,7 @@ fn run_by_root(config: &NodeConfig) -> BTreeSet<Vec<String>> {
     let monitors = plan.settings.text("user");
     let alerts = plan.settings.text("alert_user").or(monitors);
     for (_, service) in plan.services() {
-        if let Some(CheckKind::Exec { command, user }) =
-            service.check.as_ref().map(|it| &it.question)
+        if let Some(CheckKind::Exec { command, user }) = service.check.as_ref().map(|it| &it.kind)
             && is_root(user.as_deref().or(monitors))
         {
             all.insert(command.clone());

@@ -6,7 +6,7 @@ use latido_platform::other_daemons;
 use std::path::Path;
 
 /// How to remove a stale gate.
-pub const CURE: &str = "To remove it, start Latido and stop it again (`latido stop`), or reboot";
+pub const FIX: &str = "To remove it, start Latido and stop it again (`latido stop`), or reboot";
 
 /// The interfaces that still have this runtime directory's gate although no daemon uses it; empty
 /// if the kernel query fails.
@@ -28,6 +28,6 @@ pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
              blocked on this machine",
             places.join(", ")
         );
-        diagnosis.report("gate", FindingLevel::Warning, what, CURE);
+        diagnosis.report("gate", FindingLevel::Warning, what, FIX);
     }
 }

@@ -124,7 +124,7 @@ fn scheduling(diagnosis: &mut Diagnosis<'_>) {
         Ok(Ok(())) => diagnosis.good("realtime", "realtime scheduling is permitted"),
         Ok(Err(refused)) => {
             let what = format!("{}: {}", refused.what, refused.why);
-            diagnosis.report("realtime", FindingLevel::Warning, what, refused.cure);
+            diagnosis.report("realtime", FindingLevel::Warning, what, refused.fix);
         }
         Err(_) => {}
     }

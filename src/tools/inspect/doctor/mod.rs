@@ -55,7 +55,7 @@ pub struct Finding {
     /// A description of the finding.
     pub what: String,
     /// The suggested fix, or an empty string if no action is needed.
-    pub cure: String,
+    pub fix: String,
 }
 
 /// The machine being checked, its configuration, and the findings so far.
@@ -103,7 +103,7 @@ impl Diagnosis<'_> {
         what: impl Into<String>,
         fix: impl Into<String>,
     ) {
-        self.found.push(Finding { topic, level, what: what.into(), cure: fix.into() });
+        self.found.push(Finding { topic, level, what: what.into(), fix: fix.into() });
     }
 
     fn good(&mut self, topic: &'static str, what: impl Into<String>) {

@@ -40,7 +40,7 @@ pub fn closed_on_peers(config: &NodeConfig) -> Vec<Finding> {
             topic: "firewall",
             level: FindingLevel::Warning,
             what: format!("{port} of {name} cannot be reached from here at {address}: {error}"),
-            cure: format!(
+            fix: format!(
                 "`latido doctor` on {name} prints the command that opens it. If it finds \
                  nothing, check this machine's outgoing rules"
             ),

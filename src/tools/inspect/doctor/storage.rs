@@ -16,7 +16,7 @@ pub fn forgotten(root: &Path, files: LastingFiles) -> Vec<Finding> {
     let files = files.forgotten(root);
     let level = if files.is_a_risk() { FindingLevel::Warning } else { FindingLevel::Note };
     let warnings = files.warnings().into_iter().map(|(what, fix)| (what.into(), fix.into()));
-    warnings.map(|(what, cure)| Finding { topic: "storage", level, what, cure }).collect()
+    warnings.map(|(what, fix)| Finding { topic: "storage", level, what, fix }).collect()
 }
 
 /// Checks the mount options of `/`.

@@ -23,7 +23,7 @@ impl Machine {
         let found = look(&self.0, Some(&profile), None);
         let about = found.iter().filter(|finding| finding.topic == topic);
         let level = about.clone().map(|finding| finding.level).max().expect("looked at");
-        assert!(about.clone().all(|one| one.level == FindingLevel::Good || !one.cure.is_empty()));
+        assert!(about.clone().all(|one| one.level == FindingLevel::Good || !one.fix.is_empty()));
         let texts: Vec<&str> = about.map(|finding| finding.what.as_str()).collect();
         (level, texts.join("\n"))
     }
@@ -140,7 +140,7 @@ fn a_pi_without_a_serial_link_is_told_what_its_uart_needs() {
     pi.file("latido.toml", LAN_ONLY);
     let config = latido_config::load_draft(&pi.0.join("latido.toml"), "pi").config.expect("valid");
     let found = look(&pi.0, crate::board::named("pi-5").ok().as_ref(), Some(&config));
-    let fix = &found.iter().find(|it| it.topic == "serial").expect("a note").cure;
+    let fix = &found.iter().find(|it| it.topic == "serial").expect("a note").fix;
     for words in ["/dev/ttyAMA0", "add dtparam=uart0=on", "remove console=serial0", "pin 8"] {
         assert!(fix.contains(words), "{fix}");
     }

@@ -97,7 +97,7 @@ impl Objection {
 
     fn of_host(weight: ObjectionWeight, found: HostFinding) -> Objection {
         let is_error = found.severity == Severity::Error;
-        Objection { is_error, ..Objection::new(weight, found.message, found.cure).at(found.word) }
+        Objection { is_error, ..Objection::new(weight, found.message, found.fix).at(found.word) }
     }
 
     /// Whether it stops `apply` or a reload that is not forced.
@@ -209,7 +209,7 @@ fn file(change: &ProposedChange<'_>) -> Vec<Objection> {
     let objection = |found: &Diagnostic| {
         let weight =
             if found.stops_group { ObjectionWeight::Problem } else { ObjectionWeight::Warning };
-        Objection { word: None, ..Objection::new(weight, &found.message, &found.cure) }
+        Objection { word: None, ..Objection::new(weight, &found.message, &found.fix) }
     };
     change.new.diagnostics.iter().map(objection).collect()
 }

@@ -1,7 +1,7 @@
 //! The guard that runs a new configuration's checks once: a typo in a required check would stop its
 //! group on all nodes.
 use super::{Objection, ObjectionWeight, ProposedChange};
-use crate::check::now::{ask_servers, ask_tracked};
+use crate::check::now::{run_server_checks, run_tracked};
 use latido_api::Client;
 use latido_api::balance::{RealServerState, VirtualServiceReport};
 use latido_config::{NodeConfig, VirtualService};
@@ -39,7 +39,7 @@ fn check_of_removed_address(old: &NodeConfig, new: &NodeConfig) -> Option<String
     new.groups.iter().find_map(|group| {
         let checks = group.resources.iter().flat_map(|resource| &resource.checks);
         let checks = checks.chain(group.tracks.iter().map(|track| &track.check));
-        let mut hosts = checks.filter_map(|check| check.question.host()?.parse::<IpAddr>().ok());
+        let mut hosts = checks.filter_map(|check| check.kind.host()?.parse::<IpAddr>().ok());
         let address = hosts.find(|host| has(old, *host) && !has(new, *host))?;
         Some(format!("this file removes {address}, but a check of {} still uses it", group.name))
     })
@@ -52,7 +52,7 @@ fn failing_check(old: &NodeConfig, mut new: NodeConfig, node: &str) -> Option<St
         group.tracks.retain(|track| old.is_some_and(|old| !old.tracks.contains(track)));
     }
     let me = new.find_node(Some(node)).unwrap_or(0);
-    ask_tracked(&new, me).iter().find_map(|(_, asked)| asked.failure())
+    run_tracked(&new, me).iter().find_map(|(_, ran)| ran.failure())
 }
 
 /// A working virtual service whose servers would all fail their checks.
@@ -77,7 +77,7 @@ fn loss_of_servers(now: &VirtualServiceReport, new: &VirtualService) -> Option<S
     }
     // Try a server that is up now first: if it passes, the others need no check.
     if let Some(same) = usable.iter().find(|it| it.rule.address.to_string() == *up) {
-        ask_servers(new, std::slice::from_ref(same))?;
+        run_server_checks(new, std::slice::from_ref(same))?;
     }
-    ask_servers(new, &usable)
+    run_server_checks(new, &usable)
 }

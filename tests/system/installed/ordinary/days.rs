@@ -196,11 +196,11 @@ impl RandomDays {
             let list = |it| site.node(it).run("latido notify list").text;
             (0..2).all(|it| list(it).contains("no open incidents"))
         });
-        let told = self.phone.check(&self.site, morning, &self.story);
+        let reported = self.phone.check(&self.site, morning, &self.story);
         let has_lost_owner = self.site.servers_since(morning).len() > 1
             && plan.iter().all(|fault| matches!(fault, Fault::PowerCut(_)));
-        assert!(!has_lost_owner || !told.is_empty(), "{}: nobody was told", self.story);
-        self.story += &format!(" {told:?}");
+        assert!(!has_lost_owner || !reported.is_empty(), "{}: nobody was told", self.story);
+        self.story += &format!(" {reported:?}");
         outage
     }
 }

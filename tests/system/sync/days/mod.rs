@@ -137,7 +137,7 @@ impl Day {
         println!("day {seed}: {writes} writes, {conflicts} conflict copies, {outages} outages");
     }
 
-    fn tell(&mut self, what: String) {
+    fn log(&mut self, what: String) {
         self.story.push(format!("{:.1?} {what}", self.files.scene.begun.elapsed()));
     }
 
@@ -174,7 +174,7 @@ impl Day {
                 true => self.write_on(side, &name, text.as_deref()),
                 false => self.files.ftp(&name, text.as_deref()),
             };
-            self.tell(format!("{name} = {text:?}: {done:?}"));
+            self.log(format!("{name} = {text:?}: {done:?}"));
             match done {
                 Ok(node) => self.acknowledge(node, (&name, text.as_deref()), &before),
                 Err(true) => self.ledger.forget(&name),
@@ -218,7 +218,7 @@ impl Day {
             "split",
         ];
         let kind = kind[self.random.index(kind.len())];
-        self.tell(format!("-- {kind}, {node}"));
+        self.log(format!("-- {kind}, {node}"));
         let both = NODES.iter().all(|node| self.is_on(node));
         match kind {
             "power" if both => self.cut(node),
@@ -238,7 +238,7 @@ impl Day {
             "move" if self.is_on(node) => {
                 let order = ["takeover", "failback"][self.random.index(2)];
                 let said = self.files.scene.latido(node, &[order, "--wait", "8"]);
-                self.tell(format!("{order}: {said:?}"));
+                self.log(format!("{order}: {said:?}"));
             }
             "block" => self.block((self.blocked.is_none() && self.is_on(node)).then_some(node)),
             "split" if both => self.part(!self.split),
@@ -290,7 +290,7 @@ impl Day {
     /// Reboots a node cleanly. Writes may be missing only if `latido stop` reports that.
     fn reboot(&mut self, node: &'static str) {
         let (_, said) = self.files.scene.latido(node, &["stop"]);
-        self.tell(format!("stop: {said}"));
+        self.log(format!("stop: {said}"));
         let rest = self.disk(other(node));
         if said.contains("not all files") && rest.contains_key(ANCHOR) {
             self.ledger.taken_over(&rest);
@@ -353,7 +353,7 @@ impl Day {
     /// Repairs all faults, checks the files and resolves conflicts. Returns the number of conflict
     /// copies.
     fn check(&mut self) -> usize {
-        self.tell("-- everything is repaired".to_owned());
+        self.log("-- everything is repaired".to_owned());
         self.fill(None);
         self.block(None);
         self.boot_all();
@@ -374,7 +374,7 @@ impl Day {
         let choices: [&[&str]; 2] = [&["--merge"], &["--keep", owner]];
         let choice = choices[self.random.index(2)];
         let node = NODES[self.random.index(2)];
-        self.tell(self.files.resolve(node, choice));
+        self.log(self.files.resolve(node, choice));
         self.files.calm();
         NODES.iter().for_each(|node| self.files.has_no_problem(node, "conflict copies"));
         self.apart = false;

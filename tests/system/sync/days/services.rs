@@ -44,7 +44,7 @@ impl Day {
     /// Injects one random fault, and waits until it is repaired and all notifications have arrived.
     pub(super) fn mishap(&mut self) {
         let (mishap, owner) = (MISHAPS[self.random.index(MISHAPS.len())], self.served());
-        self.tell(format!("-- {mishap:?}, {owner}"));
+        self.log(format!("-- {mishap:?}, {owner}"));
         let begun = now();
         let healthy_from = self.cause(mishap, owner);
         self.await_recovery(mishap, (begun, healthy_from));
@@ -183,7 +183,7 @@ impl Day {
             let reported = reported_outages(&self.files.scene, node);
             let count = reported.iter().filter(|(_, to)| *to > begun).count().max(outages.len());
             let (reported, seen) = (downtime(&reported, begun), downtime(&outages, begun));
-            self.tell(format!("the client: {seen:.1} s, the report of {node}: {reported:.1} s"));
+            self.log(format!("the client: {seen:.1} s, the report of {node}: {reported:.1} s"));
             let limit = NOTICE.min(2.0 * EACH_END * count as f64);
             assert!((reported - seen).abs() <= limit, "{outages:.1?}");
         }

@@ -22,8 +22,8 @@ pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> SerialLine {
     let slot = table.duration("slot", report).and_then(|slot| {
         let fits = (Duration::from_millis(1)..=Duration::from_secs(1)).contains(&slot.value);
         if !fits {
-            let cure = "from 1ms to 1s; the default depends on the baud rate";
-            report.error(slot.at, "`slot` is out of range", cure);
+            let fix = "from 1ms to 1s; the default depends on the baud rate";
+            report.error(slot.at, "`slot` is out of range", fix);
         }
         fits.then_some(slot.value)
     });
@@ -44,8 +44,8 @@ fn choose(
     let found = words.iter().find(|word| **word == text.value);
     if found.is_none() {
         let all: Vec<String> = words.iter().map(|word| format!("\"{word}\"")).collect();
-        let cure = did_you_mean(&text.value, words, &all.join(" or "));
-        report.error(text.at, format!("`{key}` cannot be \"{}\"", text.value), cure);
+        let fix = did_you_mean(&text.value, words, &all.join(" or "));
+        report.error(text.at, format!("`{key}` cannot be \"{}\"", text.value), fix);
     }
     found.copied()
 }
@@ -58,8 +58,8 @@ fn read_modem(table: &TomlTable, report: &mut Diagnostics) -> Modem {
         // An undocumented option for tests, whose pseudo-terminals have no modem lines.
         path if path.starts_with('/') => Modem::File(path.into()),
         other => {
-            let cure = "\"auto\" (monitor the detected lines) or \"off\"";
-            report.error(text.at, format!("`modem_lines` cannot be \"{other}\""), cure);
+            let fix = "\"auto\" (monitor the detected lines) or \"off\"";
+            report.error(text.at, format!("`modem_lines` cannot be \"{other}\""), fix);
             Modem::Device
         }
     }

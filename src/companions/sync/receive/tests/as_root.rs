@@ -30,7 +30,7 @@ fn everything_is_compared_first() {
     let receiver = rig.receive();
     until("all is compared", || rig.reports().iter().any(|report| report.compared));
     until("it is seen", || receiver.behind(Duration::from_secs(60)).is_none());
-    assert!(receiver.state().complete && receiver.troubles().is_empty());
+    assert!(receiver.state().complete && receiver.problems().is_empty());
     receiver.stop();
     assert!(rig.here.join("left.tmp").exists(), "what is excluded stays");
     assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
@@ -63,7 +63,7 @@ fn nothing_is_written_below_a_disk_that_is_not_mounted() {
         rustix::mount::mount_bind(&table, "/etc/fstab").expect("a table of disks");
         let receiver = rig.receive();
         let fix = format!("`mount {}`", rig.here.display());
-        until("it says so", || receiver.troubles().iter().any(|trouble| trouble.contains(&fix)));
+        until("it says so", || receiver.problems().iter().any(|problem| problem.contains(&fix)));
         assert!(receiver.behind(Duration::from_secs(60)).is_some(), "its files are not good");
         assert_eq!(fs::read_dir(&rig.here).expect("there").count(), 0);
         let at_once = rustix::mount::UnmountFlags::empty();
@@ -188,7 +188,7 @@ fn a_queue_that_has_run_empty_is_emptied_unless_nobody_saw_it() {
     job();
     rig.restart();
     let receiver = rig.receive();
-    until("it is told", || receiver.troubles().iter().any(|it| it.contains("is empty on pi")));
+    until("it is told", || receiver.problems().iter().any(|it| it.contains("is empty on pi")));
     assert!(rig.here.join("job").exists());
 }
 
@@ -237,7 +237,7 @@ fn a_disk_in_a_directory_that_becomes_a_link_keeps_its_files() {
         fs::write(disk.join("photo"), "mine").expect("written");
         let receiver = rig.receive();
         let fix = format!("`umount {}`", disk.display());
-        until("it says so", || receiver.troubles().iter().any(|trouble| trouble.contains(&fix)));
+        until("it says so", || receiver.problems().iter().any(|problem| problem.contains(&fix)));
         assert_eq!(fs::read(disk.join("photo")).expect("it stays"), b"mine");
         rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::DETACH).expect("unmounted");
         until("it is a link", || rig.here.join("current").is_symlink());
@@ -250,15 +250,15 @@ fn an_empty_disk_empties_no_other() {
     fs::create_dir(rig.there.join("lost+found")).expect("made");
     fs::write(rig.here.join("file"), "x").expect("written");
     let receiver = rig.receive();
-    until("it is told", || receiver.troubles().iter().any(|it| it.contains("is empty on pi")));
+    until("it is told", || receiver.problems().iter().any(|it| it.contains("is empty on pi")));
     assert!(receiver.behind(Duration::from_secs(60)).is_some() && !receiver.state().complete);
     until("the owner knows", || {
         rig.reports().iter().any(|report| {
-            report.trouble.as_ref().is_some_and(|text| text.contains("mount its disk"))
+            report.problem.as_ref().is_some_and(|text| text.contains("mount its disk"))
         })
     });
     fs::write(rig.there.join("other"), "y").expect("written");
-    until("it is made up for", || receiver.troubles().is_empty());
+    until("it is made up for", || receiver.problems().is_empty());
     receiver.stop();
     assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
     assert_eq!(rig.kept(), [("file".to_owned(), "x".to_owned())]);
@@ -298,12 +298,12 @@ fn an_unwritable_disk_is_reported_and_catches_up_later() {
     fs::write(rig.there.join("small"), "x").expect("written");
     fs::write(rig.there.join("large"), vec![b'x'; 6 << 20]).expect("written");
     let receiver = rig.receive();
-    let notices = |part: &str| receiver.troubles().iter().any(|text| text.contains(part));
+    let notices = |part: &str| receiver.problems().iter().any(|text| text.contains(part));
     until("it is full", || notices("is full (") && notices("free up space there"));
     assert!(!rig.here.join("large").exists(), "half a file is not seen");
     mount("remount,size=64m");
     until("it is made up for", || rig.reports().iter().any(|report| report.compared));
-    until("nobody is needed", || receiver.troubles().is_empty());
+    until("nobody is needed", || receiver.problems().is_empty());
     mount("remount,ro");
     fs::write(rig.there.join("small"), "y").expect("written");
     let small: &Path = &rig.here.join("small");
@@ -325,7 +325,7 @@ fn an_unwritable_disk_is_reported_and_catches_up_later() {
     rustix::fs::setxattr(&small, "user.note", b"mine", flags).expect("attributes");
     let receiver = rig.receive();
     until("all is compared", || rig.reports().iter().any(|report| report.compared));
-    assert_eq!(receiver.troubles(), Vec::<&str>::new());
+    assert_eq!(receiver.problems(), Vec::<&str>::new());
     receiver.stop();
     assert_eq!(fs::read(rig.here.join("small")).expect("there"), b"y");
     unmount();

@@ -165,9 +165,9 @@ proptest! {
             }
         }
         until("it has arrived", || rig.reports().iter().any(|it| it.done == number));
-        let troubles = receiver.troubles();
+        let problems = receiver.problems();
         receiver.stop();
-        prop_assert_eq!(without_times(&rig.here), without_times(&rig.there), "{:?}", troubles);
+        prop_assert_eq!(without_times(&rig.here), without_times(&rig.there), "{:?}", problems);
         prop_assert_eq!(rig.kept(), vec![]);
     }
 }

@@ -2,7 +2,8 @@
 use latido_config::load_draft;
 use latido_testing::{dir_with, repository};
 
-const SAMPLE: &[u8] = include_bytes!("../../../../../tests/stored/network-1/0.4.0/uplink-shop-alfa");
+const SAMPLE: &[u8] =
+    include_bytes!("../../../../../tests/stored/network-1/0.4.0/uplink-shop-alfa");
 
 #[test]
 fn a_stored_uplink_is_still_selected() {

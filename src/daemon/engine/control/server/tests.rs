@@ -47,13 +47,13 @@ fn scene(decide: impl Fn(Command) -> Option<Reply> + Send + 'static) -> Scene {
             }
         }
     };
-    let desk = Box::new(|| Ok(latido_api::DeskReport::default()));
+    let web = Box::new(|| Ok(latido_api::WebReport::default()));
     let (sync, uplink) = (Box::new(|| Err(none())), Box::new(|| Err(none())));
     let use_uplink = Box::new(|_: Option<&str>| Err(none()));
     let reload = Box::new(reload);
     let monitor = Box::new(|| Ok(Default::default()));
     let tickle = Box::new(Default::default);
-    let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, tickle, use_uplink };
+    let hooks = ServerHooks { reload, restore, web, sync, uplink, monitor, tickle, use_uplink };
     let (server, port) =
         Server::start(&latido_api::socket_path(&dir), facts, logger, hooks).expect("server");
     let end = Arc::new(std::sync::atomic::AtomicBool::new(false));
@@ -239,7 +239,7 @@ fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
             monitor: Box::new(|| Ok(Default::default())),
             tickle: Box::new(Default::default),
             reload: Box::new(|_| Err(ControlReply::no("", ""))),
-            desk: Box::new(|| Err(none())),
+            web: Box::new(|| Err(none())),
             sync: Box::new(|| Err(none())),
             uplink: Box::new(|| Err(none())),
             use_uplink: Box::new(|_| Err(none())),
@@ -292,13 +292,13 @@ fn a_client_waits_for_a_place() {
     let scene = scene(|_| Some(Ok(())));
     let crowd: Vec<_> = (0..CLIENTS).map(|_| scene.raw()).collect();
     let dir = scene.dir.to_path_buf();
-    let (sender, told) = std::sync::mpsc::channel();
+    let (sender, reported) = std::sync::mpsc::channel();
     let asker = std::thread::spawn(move || {
         let mut client = Client::connect(&dir).expect("connect");
         sender.send(()).expect("told");
         client.status()
     });
-    told.recv().expect("connected");
+    reported.recv().expect("connected");
     // Long enough to be refused at least once, and well within the client's timeout.
     std::thread::sleep(Duration::from_millis(200));
     drop(crowd);

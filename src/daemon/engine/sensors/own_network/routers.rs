@@ -154,9 +154,9 @@ impl RouterQueries {
                 self.wanted.each_ref().map(|it| GroupSet(it.load(Ordering::Acquire)));
             let mut results: Vec<(&Option<RouterQuery>, Option<LanReach>, Instant)> = Vec::new();
             for (&group, GroupNetwork { links, query }) in &networks {
-                let tell = |input| _ = engine.put(SensorEvent::Group(group, input));
+                let report = |input| _ = engine.put(SensorEvent::Group(group, input));
                 if announced.insert(group, *links) != Some(*links) {
-                    tell(GroupInput::LanLinks(*links));
+                    report(GroupInput::LanLinks(*links));
                 }
                 if !blame.contains(group) && !routine.contains(group) {
                     continue;
@@ -170,12 +170,12 @@ impl RouterQueries {
                 results.push(result);
                 let Some(reach) = reach else { continue };
                 if blame.contains(group) {
-                    tell(GroupInput::Lan(reach));
+                    report(GroupInput::Lan(reach));
                 }
                 if routine.contains(group)
                     && (reported.insert(group, reach) != Some(reach) || urgent.contains(group))
                 {
-                    tell(GroupInput::Router(reach, asked_at));
+                    report(GroupInput::Router(reach, asked_at));
                 }
             }
             let is_due = learnt_at.is_none_or(|at: std::time::Instant| at.elapsed() >= LEARNING);

@@ -1,4 +1,4 @@
-//! The failed checks of a new owner that waiting will not cure. A service gets most of a minute to
+//! The failed checks of a new owner that waiting will not fix. A service gets most of a minute to
 //! start, and in a drill its clients should not wait that long for one that is up, but broken.
 use super::listeners::is_bound_elsewhere;
 use latido_config::{Check, CheckKind, Transport};
@@ -12,23 +12,23 @@ pub(super) const LOADING: Duration = Duration::from_secs(8);
 /// Whether the server of a failing check is up, and has refused or listens elsewhere. `message` is
 /// the check's labelled answer.
 pub(super) fn is_hopeless(check: &Check, message: &Message) -> bool {
-    let port = check.question.port().filter(|port| port.transport == Transport::Tcp);
-    let host = check.question.host().and_then(|host| host.parse::<IpAddr>().ok());
+    let port = check.kind.port().filter(|port| port.transport == Transport::Tcp);
+    let host = check.kind.host().and_then(|host| host.parse::<IpAddr>().ok());
     let target = host.zip(port).map(|(host, port)| SocketAddr::new(host, port.number));
-    message.part("text").is_some_and(|answer| is_refusal(&check.question, &answer))
+    message.part("text").is_some_and(|answer| is_refusal(&check.kind, &answer))
         || target.is_some_and(is_bound_elsewhere)
 }
 
 /// Whether an answer comes from a server that has finished starting. One that has not is silent, or
 /// answers with a status of 5xx or with SERVFAIL.
-fn is_refusal(question: &CheckKind, answer: &Message) -> bool {
+fn is_refusal(kind: &CheckKind, answer: &Message) -> bool {
     let is_client_error = |said: Message| {
         // The status line is the server's own text, so it has no id.
         let word = said.split_whitespace().next().filter(|_| said.source().is_none());
         let status = word.and_then(|word| word.parse::<u16>().ok());
         status.is_some_and(|status| (400..500).contains(&status))
     };
-    match question {
+    match kind {
         CheckKind::Http { .. } => {
             is_client_error(answer.part("said").unwrap_or_else(|| answer.clone()))
         }

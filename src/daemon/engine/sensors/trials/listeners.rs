@@ -31,7 +31,7 @@ struct TrackedServer(String, Option<PerlRegex>);
 
 impl TrackedServer {
     fn all_of(check: &Check) -> Vec<TrackedServer> {
-        match &check.question {
+        match &check.kind {
             CheckKind::Process(name) => {
                 let pattern = check.options.matches.as_ref().map(|it| PerlRegex::new(it, ""));
                 let pattern = pattern.transpose().into_iter();
@@ -58,7 +58,7 @@ impl PortRules {
     pub(super) fn of(group: &GroupConfig) -> PortRules {
         let own = group.resources.iter().flat_map(|resource| &resource.checks);
         let checks = own.chain(group.tracks.iter().map(|track| &track.check));
-        let checked = checks.filter_map(|check| check.question.port());
+        let checked = checks.filter_map(|check| check.kind.port());
         let checked = checked.filter(|port| port.transport == latido_config::Transport::Tcp);
         let addresses = group.resources.iter().filter_map(latido_config::Resource::address);
         PortRules {

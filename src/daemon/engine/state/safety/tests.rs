@@ -29,7 +29,7 @@ fn basis() -> Basis {
     }
 }
 
-fn well(basis: &Basis) -> Evidence<'_> {
+fn healthy(basis: &Basis) -> Evidence<'_> {
     Evidence {
         messages: MessageTable::default(),
         basis,
@@ -52,7 +52,7 @@ fn power(test: Test) -> Vec<Power> {
 
 /// A healthy pair under `fencing`.
 fn fenced(basis: &Basis) -> Evidence<'_> {
-    Evidence { voters: vec![voter("laptop")], power: power(Test::Good), ..well(basis) }
+    Evidence { voters: vec![voter("laptop")], power: power(Test::Good), ..healthy(basis) }
 }
 
 /// Asserts that the verdict is unsafe for exactly one reason, which matches `what`, `fix` and
@@ -73,11 +73,11 @@ fn unsafe_because(evidence: &Evidence<'_>, what: &str, fix: &str, urgent: bool) 
 #[test]
 fn majority_is_safe_when_everything_is_known_to_be_well() {
     let basis = basis();
-    let judged = judge(&well(&basis));
+    let judged = judge(&healthy(&basis));
     assert!(judged.safe && judged.warnings.is_empty() && judged.urgent.is_empty(), "{judged:?}");
     assert!(judged.why.contains("all 3 voters are reachable and agree"), "{judged:?}");
     assert!(judged.why.contains("each node verifies its own gate"), "{judged:?}");
-    let mut late = well(&basis);
+    let mut late = healthy(&basis);
     late.voters[0].state = NodeState::Late;
     assert!(judge(&late).safe, "it is still heard");
 }
@@ -141,16 +141,16 @@ fn every_single_thing_that_is_not_well_counts() {
     ];
     for (change, what, fix, urgent) in changes {
         let basis = basis();
-        let mut evidence = well(&basis);
+        let mut evidence = healthy(&basis);
         change(&mut evidence);
         unsafe_because(&evidence, what, fix, urgent);
     }
     for ppm in [0, 10_000] {
         let basis = basis();
-        assert!(judge(&Evidence { slew: Ok(Slew { ppm }), ..well(&basis) }).safe);
+        assert!(judge(&Evidence { slew: Ok(Slew { ppm }), ..healthy(&basis) }).safe);
     }
     let two = basis();
-    let two = Evidence { voters: vec![voter("laptop")], ..well(&two) };
+    let two = Evidence { voters: vec![voter("laptop")], ..healthy(&two) };
     unsafe_because(&two, "with 2 voters, a majority requires both", "a third", false);
 }
 
@@ -160,20 +160,20 @@ fn an_address_needs_the_gate_or_a_lease_that_waits() {
     let missing = GateCoverage::Missing("cannot load it: not permitted".into());
     let gated = basis();
     unsafe_because(
-        &Evidence { gate: gaps.clone(), ..well(&gated) },
+        &Evidence { gate: gaps.clone(), ..healthy(&gated) },
         "not attached to eth1",
         "restart",
         true,
     );
     unsafe_because(
-        &Evidence { gate: missing.clone(), ..well(&gated) },
+        &Evidence { gate: missing.clone(), ..healthy(&gated) },
         "no lease gate",
         "docs",
         false,
     );
     let waiting = Basis { silencer: Silencer::Lifetime, ..basis() };
     for gate in [gaps.clone(), missing.clone(), GateCoverage::Everywhere] {
-        let judged = judge(&Evidence { gate, ..well(&waiting) });
+        let judged = judge(&Evidence { gate, ..healthy(&waiting) });
         assert!(judged.safe && judged.why.contains("every lease waits"), "{judged:?}");
     }
     // Under `fencing`, a node that does not silence itself is powered off.
@@ -182,21 +182,21 @@ fn an_address_needs_the_gate_or_a_lease_that_waits() {
         assert!(judge(&Evidence { gate, ..fenced(&fencing) }).safe);
     }
     let none = Basis { addresses: false, ..basis() };
-    assert!(judge(&Evidence { gate: GateCoverage::Unneeded, ..well(&none) }).safe);
+    assert!(judge(&Evidence { gate: GateCoverage::Unneeded, ..healthy(&none) }).safe);
     // An unknown state does not count as safe.
-    assert!(!judge(&Evidence { gate: GateCoverage::Unneeded, ..well(&gated) }).safe);
+    assert!(!judge(&Evidence { gate: GateCoverage::Unneeded, ..healthy(&gated) }).safe);
 }
 
 #[test]
 fn what_is_no_address_needs_a_watchdog_or_a_power_fence() {
     let others = vec!["httpd".to_owned(), "disk".to_owned()];
     let with = Basis { others: others.clone(), ..basis() };
-    unsafe_because(&well(&with), "nothing stops httpd and 1 more", "watchdog", false);
+    unsafe_because(&healthy(&with), "nothing stops httpd and 1 more", "watchdog", false);
     let watched = Basis { watchdog: true, ..with.clone() };
-    assert!(judge(&well(&watched)).safe);
+    assert!(judge(&healthy(&watched)).safe);
     let released = Basis { releases: true, ..watched };
     unsafe_because(
-        &well(&released),
+        &healthy(&released),
         "httpd and 1 more may run on two nodes",
         "stop_failure",
         false,
@@ -204,7 +204,7 @@ fn what_is_no_address_needs_a_watchdog_or_a_power_fence() {
     let fencing = Basis { rule: Rule::Fencing, ..with };
     assert!(judge(&fenced(&fencing)).safe);
     let released = Basis { releases: true, ..basis() };
-    assert!(judge(&well(&released)).safe, "the gate silences an address that cannot be removed");
+    assert!(judge(&healthy(&released)).safe, "the gate silences an address that cannot be removed");
 }
 
 #[test]
@@ -238,16 +238,16 @@ fn fencing_is_as_safe_as_its_devices() {
 #[test]
 fn assume_dead_and_open_frames_are_never_safe() {
     let rule = Basis { rule: Rule::AssumeDead, ..basis() };
-    unsafe_because(&well(&rule), "all links between the nodes fail", "third voter", false);
+    unsafe_because(&healthy(&rule), "all links between the nodes fail", "third voter", false);
     let open = Basis { sealed: false, ..basis() };
-    unsafe_because(&well(&open), "frames are not authenticated", "keygen", false);
-    assert!(!judge(&well(&Basis::default())).safe, "nothing is known");
+    unsafe_because(&healthy(&open), "frames are not authenticated", "keygen", false);
+    assert!(!judge(&healthy(&Basis::default())).safe, "nothing is known");
 }
 
 #[test]
 fn all_that_stands_against_it_is_told_most_important_first() {
     let basis = Basis { sealed: false, others: vec!["httpd".into()], ..basis() };
-    let mut evidence = well(&basis);
+    let mut evidence = healthy(&basis);
     evidence.voters[0].state = NodeState::Dead;
     evidence.slew = Ok(Slew { ppm: 50_000 });
     let judged = judge(&evidence);

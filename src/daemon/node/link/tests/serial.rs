@@ -398,7 +398,7 @@ fn lines_that_drop_and_rise_are_reported_once_each() {
     };
     let medium = Medium::Serial { device: line.device.clone(), baud: 9600, line: wired };
     let mut port = Port::open(&link("lines", medium), &FILTER).expect("opens");
-    let told = |port: &mut Port| {
+    let reported = |port: &mut Port| {
         let mut buffer = [0; FRAME_MAX];
         loop {
             match port.receive(&mut buffer) {
@@ -413,8 +413,8 @@ fn lines_that_drop_and_rise_are_reported_once_each() {
     }
     for gone in ["DSR DCD", "DSR CTS", "DCD CTS", ""] {
         std::fs::write(&path, gone).expect("a file");
-        assert!(!told(&mut port), "with {gone}");
+        assert!(!reported(&mut port), "with {gone}");
         std::fs::write(&path, "DSR DCD CTS").expect("a file");
-        assert!(told(&mut port));
+        assert!(reported(&mut port));
     }
 }

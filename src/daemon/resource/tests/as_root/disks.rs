@@ -319,16 +319,16 @@ fn a_disk_is_not_stopped_while_a_container_has_it() {
 fn a_mount_that_only_reports_success_has_failed() {
     let disk = Disk::new("nofail");
     // Behaves like mount.nfs with `bg` when its server does not respond.
-    let (helper, told) = (disk.dir.join("mount.away"), disk.dir.join("told"));
-    write_script(&helper, &format!("#!/bin/sh\necho \"$@\" >{}\n", told.display()));
+    let (helper, reported) = (disk.dir.join("mount.away"), disk.dir.join("told"));
+    write_script(&helper, &format!("#!/bin/sh\necho \"$@\" >{}\n", reported.display()));
     run(&format!("mount -t tmpfs none /sbin && cp {} /sbin", helper.display()));
     let (device, options) = ("nas:/export".to_owned(), "bg,hard".to_owned());
     let it = Mount { device, fs: Some("away".into()), options, ..disk.mount() };
     let started = mount::start(&it, ALONE, soon());
     run("umount /sbin");
     assert!(started.as_ref().is_err_and(|why| why.contains("nothing is mounted")), "{started:?}");
-    let told = fs::read_to_string(told).expect("the helper was called");
-    assert!(told.contains("fg,hard") && !told.contains("bg"), "{told}");
+    let reported = fs::read_to_string(reported).expect("the helper was called");
+    assert!(reported.contains("fg,hard") && !reported.contains("bg"), "{reported}");
 }
 
 fn to(text: &str) -> Route {

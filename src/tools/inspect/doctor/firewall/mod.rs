@@ -130,7 +130,7 @@ fn complaints(
             found.push((what, fix_command(manager, &table.name, &chain.name, &packet)));
         }
     }
-    if config.desk.is_wanted() {
+    if config.web.is_wanted() {
         let what = "the nodes may fail to share page, history and notification state";
         found.extend(connections(config, (PAGE_PORT, what), tables, manager));
     }

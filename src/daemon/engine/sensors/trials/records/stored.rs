@@ -3,7 +3,8 @@ use super::*;
 use latido_config::name_hash;
 use latido_testing::{assert_keeps, dir_with};
 
-const SAMPLE: &[u8] = include_bytes!("../../../../../../tests/stored/trials-1/0.4.0/trials-shop-beta");
+const SAMPLE: &[u8] =
+    include_bytes!("../../../../../../tests/stored/trials-1/0.4.0/trials-shop-beta");
 
 #[test]
 fn stored_trials_say_what_has_served_here() {
