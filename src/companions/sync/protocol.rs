@@ -34,13 +34,14 @@ const HELD_MAX: usize = 1000;
 pub(super) struct Hello {
     pub(super) group: String,
     pub(super) node: String,
-    /// The record of the receiver's copy; `None`: its release has no generation records.
+    /// The record of the receiver's copy. A receiver that sends none is refused.
     pub(super) replica: Option<Replica>,
     /// The newest generation that the receiver knows all nodes to have had.
     pub(super) shared: Generation,
     /// A person has moved the group away from the receiver, though its copy may be the better one.
     pub(super) yields: bool,
-    /// The receiver asks for cuts, and compares what diverged copies have written. 0.4.0 needs it.
+    /// The receiver asks for cuts, and compares what diverged copies have written. An owner of
+    /// 0.4.0 takes no cuts without it, and later ones refuse the receiver.
     pub(super) cuts: bool,
 }
 
@@ -61,13 +62,13 @@ pub(super) struct Welcome {
     /// As in [`ChangeBatch`].
     pub(super) unseen: bool,
     pub(super) log: Option<ChangeLog>,
-    /// The record of the owner's copy; `None`: its release has no generation records.
+    /// The record of the owner's copy; `None` in a refusal.
     pub(super) replica: Option<Replica>,
     /// The newest generation that the owner knows all nodes to have had.
     pub(super) shared: Generation,
-    /// The newest generation that it has sent or received; `None`: its release does not say.
+    /// The newest generation that it has sent or received; `None` in a refusal.
     pub(super) exchanged: Option<Generation>,
-    /// Where the owner keeps its files; `None`: it takes no cuts for this receiver.
+    /// Where the owner keeps its files; `None` in a refusal.
     pub(super) layout: Option<OwnerLayout>,
 }
 
@@ -108,7 +109,7 @@ pub(super) struct CutRequest {
     pub(super) has_cut: bool,
 }
 
-/// What a batch means for a receiver that asks for cuts.
+/// What a batch means for the receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum CutSignal {
     /// There are changes to ask for.

@@ -147,6 +147,7 @@ sync-mapped-file = it is unknown whether the copies of { $path } are up to date,
 sync-source-missing = none of the `paths` is sent, because { $path } does not exist: create it, or mount its
     disk
 sync-receiver-is-better = { $node } has newer or more complete files than the owner, and keeps them
+sync-release-too-old = { $node } runs a release older than 0.4.0, so no files are copied: upgrade it
 sync-may-be-older = its files are copies of those on { $owner }, and may be older
 sync-unverified = its files are copies of those on { $owner }, and have not been compared since startup
 sync-not-a-receiver = { $me } is not configured to send files of { $group } to { $node }

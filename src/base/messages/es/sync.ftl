@@ -155,6 +155,8 @@ sync-source-missing = no se envía ninguno de los `paths`, porque { $path } no e
     disco
 sync-receiver-is-better = { $node } tiene archivos más recientes o completos que el propietario, y los
     conserva
+sync-release-too-old = { $node } ejecuta una versión anterior a la 0.4.0, por lo que no se copian
+    archivos: actualícelo
 sync-may-be-older = sus archivos son copias de los de { $owner }, y pueden ser más antiguos
 sync-unverified = sus archivos son copias de los de { $owner }, y no se han comparado desde el arranque
 sync-not-a-receiver = según la configuración de { $me }, { $node } no recibe archivos de { $group }

@@ -14,14 +14,10 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// How long changes are collected after the first one.
 const GATHER: Duration = Duration::from_millis(200);
-/// The time within which a receiver is assumed to start a requested comparison.
-const BEGINS: Duration = Duration::from_secs(2);
 /// The most paths in a backlog. Beyond that, a full comparison replaces it.
 pub(super) const PATHS_MAX: usize = 100_000;
-/// The byte limits of a batch: for its path names, and for its files (a single file may exceed it).
-/// Smaller batches are acknowledged sooner.
+/// The most bytes of path names in a batch.
 const NAMES_MAX: usize = 512 << 10;
-const BYTES_MAX: u64 = 256 << 20;
 /// The back-off between transfers of a path that changes constantly.
 const PAUSES: Backoff = Backoff::millis(500, 1000);
 /// A big file pauses for twice its transfer time, up to this limit.
@@ -63,9 +59,6 @@ impl BacklogEntry {
         self.sequence > urgent && self.held.is_some_and(|held| held > now)
     }
 }
-
-/// A predicate that decides whether a path goes into the next batch.
-type DueFn<'a> = &'a dyn Fn(&Path, &BacklogEntry) -> bool;
 
 /// A rename that the receiver can repeat.
 #[derive(Clone, Debug)]
@@ -131,14 +124,6 @@ struct FullCompare {
     busy: bool,
 }
 
-/// The next message for a receiver.
-pub(super) enum NextUpdate {
-    /// Tells the receiver to compare everything.
-    Whole,
-    /// Tells the receiver to fetch this batch.
-    Fetch(InFlightBatch),
-}
-
 /// The changes that one receiver does not have yet.
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
@@ -155,8 +140,6 @@ pub(super) struct Backlog {
     /// The last path sent. The next batch continues after it.
     last: Option<Arc<Path>>,
     pub(super) number: u64,
-    /// The receiver asks for cuts.
-    pub(super) takes_cuts: bool,
     pub(super) written: WrittenPaths,
 }
 
@@ -190,7 +173,7 @@ impl Backlog {
             left: None,
             wanted: begun.at,
             begun: Some(begun),
-            busy: self.takes_cuts,
+            busy: true,
         });
     }
 
@@ -201,7 +184,7 @@ impl Backlog {
         self.paths.clear();
         self.written = WrittenPaths::default();
         self.moves.clear();
-        let (since, busy) = (Some(oldest.unwrap_or(now)), self.is_comparing(now));
+        let (since, busy) = (Some(oldest.unwrap_or(now)), true);
         let (left, begun) = (None, None);
         self.whole =
             Some(FullCompare { upto: sequence, since, amount, left, wanted: now, begun, busy });
@@ -211,17 +194,10 @@ impl Backlog {
     pub(super) fn compare(&mut self, now: Instant) {
         if self.whole.is_none() {
             let amount = Amount::default();
-            let (since, begun, busy) = (None, None, self.takes_cuts);
+            let (since, begun, busy) = (None, None, true);
             self.whole =
                 Some(FullCompare { upto: 0, since, amount, left: None, wanted: now, begun, busy });
         }
-    }
-
-    /// Whether the receiver may still be comparing, so that its next report may predate a new
-    /// request.
-    fn is_comparing(&self, now: Instant) -> bool {
-        let begun = self.whole.as_ref().and_then(|whole| whole.begun);
-        self.takes_cuts || begun.is_some_and(|begun| now > begun.at + BEGINS)
     }
 
     /// Returns the unacknowledged batch to the backlog after a disconnection.
@@ -329,23 +305,6 @@ impl Backlog {
         paths.chain(moves).chain(whole.map(|whole| whole.wanted)).min()
     }
 
-    /// Takes the next batch for a receiver without cuts, once the last one is acknowledged.
-    pub(super) fn next(&mut self, urgent: u64, begun: StartTime) -> Option<NextUpdate> {
-        let now = begun.at;
-        if self.due(urgent).is_none_or(|due| due > now) {
-            return None;
-        }
-        if self.request_comparison(begun) {
-            return Some(NextUpdate::Whole);
-        }
-        let is_due = |_: &Path, lack: &BacklogEntry| !lack.rests(urgent, now);
-        let handed = self.hand(&is_due, begun);
-        self.number += 1;
-        let flight = InFlightBatch { number: self.number, handed };
-        self.flight = Some(flight.clone());
-        Some(NextUpdate::Fetch(flight))
-    }
-
     /// Marks a pending comparison as requested. Returns true if the request must be sent now.
     pub(super) fn request_comparison(&mut self, begun: StartTime) -> bool {
         let whole = self.whole.as_mut().filter(|whole| whole.begun.is_none());
@@ -375,7 +334,11 @@ impl Backlog {
 
     /// Takes the changes for a cut, except those that it `skips`. Returns whether all have fitted.
     pub(super) fn take_all(&mut self, skips: &dyn Fn(&Path) -> bool) -> (Vec<InFlightPath>, bool) {
-        let handed = self.hand(&|path, _| !skips(path), StartTime::now());
+        let begun = StartTime::now();
+        let mut handed = self.hand_moves(begun);
+        if self.moves.is_empty() {
+            self.hand_paths(&mut handed, skips, begun);
+        }
         // Only append here, for speed: the longer a cut takes, the more likely a write disturbs it.
         self.number += 1;
         let flight = self.flight.get_or_insert_default();
@@ -410,14 +373,6 @@ impl Backlog {
         whole.begun.is_some()
     }
 
-    fn hand(&mut self, is_due: DueFn<'_>, begun: StartTime) -> Vec<InFlightPath> {
-        let mut handed = self.hand_moves(begun);
-        if self.moves.is_empty() {
-            self.hand_paths(&mut handed, is_due, begun);
-        }
-        handed
-    }
-
     /// Takes the pending renames, in their original order, for the start of a batch.
     fn hand_moves(&mut self, begun: StartTime) -> Vec<InFlightPath> {
         let mut names = 0;
@@ -450,22 +405,25 @@ impl Backlog {
 
     /// Adds changed paths, continuing after the last batch so that a busy path cannot starve
     /// others.
-    fn hand_paths(&mut self, handed: &mut Vec<InFlightPath>, is_due: DueFn<'_>, begun: StartTime) {
+    fn hand_paths(
+        &mut self,
+        handed: &mut Vec<InFlightPath>,
+        skips: &dyn Fn(&Path) -> bool,
+        begun: StartTime,
+    ) {
         let covered = self.covered();
         let last = self.last.clone();
-        let (mut names, mut bytes) = (0, 0);
-        let fits = |(path, lack): &(&Arc<Path>, &BacklogEntry)| {
+        let mut names = 0;
+        let fits = |(path, _): &(&Arc<Path>, &BacklogEntry)| {
             names += path.as_os_str().len();
-            // Cuts must take every file, so they have no size limit.
-            bytes = lack.amount.bytes.saturating_add(bytes);
-            names <= NAMES_MAX / 2 && (self.takes_cuts || bytes <= BYTES_MAX)
+            names <= NAMES_MAX / 2
         };
         let after = |path: &Arc<Path>| last.as_ref().is_none_or(|last| path > last);
         let behind = self.paths.iter().filter(|(path, _)| after(path));
         let before = self.paths.iter().filter(|(path, _)| !after(path));
         let mut due = behind
             .chain(before)
-            .filter(|(path, lack)| lack.sequence > covered && is_due(path, lack))
+            .filter(|(path, lack)| lack.sequence > covered && !skips(path))
             .peekable();
         let room = ENTRIES_MAX - handed.len();
         let first = due.peek().map(|(path, _)| (*path).clone());
@@ -504,16 +462,6 @@ impl Backlog {
         }
     }
 
-    /// Replaces the entries of the batch in flight. Without any, the batch is cancelled.
-    pub(super) fn describe(&mut self, handed: &[InFlightPath]) {
-        if handed.is_empty() {
-            self.flight = None;
-            self.number -= 1;
-        } else if let Some(flight) = &mut self.flight {
-            flight.handed = handed.to_vec();
-        }
-    }
-
     /// The batch in flight, if an acknowledgement of `number` covers it.
     pub(super) fn flight(&self, number: u64) -> Option<&InFlightBatch> {
         self.flight.as_ref().filter(|flight| flight.number <= number)
@@ -534,10 +482,7 @@ impl Backlog {
 
     /// Notes what the receiver's comparison has left to fetch.
     pub(super) fn progressed(&mut self, left: Amount) {
-        let whole = self
-            .whole
-            .as_mut()
-            .filter(|whole| whole.begun.is_some() && (self.takes_cuts || !whole.busy));
+        let whole = self.whole.as_mut().filter(|whole| whole.begun.is_some());
         // Ignore a count of zero: the last files are missing until they are on the receiver's disk.
         if let Some(whole) = whole.filter(|_| left.files > 0) {
             whole.left = Some(left);
@@ -633,9 +578,16 @@ mod tests {
         begun
     }
 
+    /// Takes a cut, if one is due.
+    fn cut(lacks: &mut Backlog, begun: StartTime) -> Option<Vec<InFlightPath>> {
+        lacks.due(0).filter(|due| *due <= begun.at)?;
+        let (handed, _) = lacks.take_all(&|_| false);
+        lacks.add_to_flight(handed.clone());
+        Some(handed)
+    }
+
     fn fetch(lacks: &mut Backlog, begun: StartTime) -> Vec<String> {
-        let Some(NextUpdate::Fetch(flight)) = lacks.next(0, begun) else { return Vec::new() };
-        flight.handed.iter().map(|one| one.path.display().to_string()).collect()
+        cut(lacks, begun).iter().flatten().map(|one| one.path.display().to_string()).collect()
     }
 
     #[test]
@@ -647,10 +599,11 @@ mod tests {
         assert!(lacks.paths.is_empty() && !lacks.is_known());
         let count = PATHS_MAX as u64 + 1;
         assert_eq!(lacks.sum().1, Amount { files: count, bytes: count * 10 });
-        assert!(matches!(lacks.next(0, later(0)), Some(NextUpdate::Whole)));
+        assert!(lacks.request_comparison(later(0)));
         // Changes made during the comparison are sent separately.
         lacks.note(&changed("/srv/new"), count + 1, now);
         assert_eq!(fetch(&mut lacks, later(1)), ["/srv/new"]);
+        assert!(lacks.allow_commit());
         assert!(lacks.compared().is_some() && lacks.is_known());
         assert!(!lacks.has_all(count + 1), "it is under way");
         lacks.arrived();
@@ -680,14 +633,14 @@ mod tests {
         lacks.begin(1, false, StartTime::now());
         assert!(!lacks.is_known());
         lacks.lose(2, later(10).at);
-        assert!(matches!(lacks.next(0, later(10)), Some(NextUpdate::Whole)));
+        assert!(lacks.request_comparison(later(10)));
         assert!(lacks.compared().is_none() && !lacks.is_known(), "that was the first one");
         assert!(lacks.compared().is_some() && lacks.is_known());
         // A requested comparison leaves the backlog known.
         lacks.note(&changed("/srv/a"), 3, later(10).at);
         lacks.compare(later(10).at);
         assert!(lacks.is_known() && !lacks.has_all(3));
-        assert!(matches!(lacks.next(0, later(11)), Some(NextUpdate::Whole)));
+        assert!(lacks.request_comparison(later(11)));
         assert_eq!(fetch(&mut lacks, later(11)), ["/srv/a"]);
         lacks.arrived();
         assert!(lacks.has_all(3));
@@ -704,14 +657,14 @@ mod tests {
             lacks.note(&moved, number + 1, now);
         }
         let mut count = 0;
-        while let Some(NextUpdate::Fetch(flight)) = lacks.next(0, later(60)) {
+        while let Some(handed) = cut(&mut lacks, later(60)) {
             let entry = |one: &InFlightPath| ChangeEntry {
                 path: WirePath::from(&*one.path),
                 tree: true,
                 from: one.from.as_deref().map(WirePath::from),
                 ..ChangeEntry::default()
             };
-            let entries: Vec<ChangeEntry> = flight.handed.iter().map(entry).collect();
+            let entries: Vec<ChangeEntry> = handed.iter().map(entry).collect();
             count += entries.len();
             let line = serde_json::to_string(&ChangeBatch { entries, ..ChangeBatch::default() })
                 .expect("written");
@@ -726,11 +679,12 @@ mod tests {
         let (mut lacks, now) = (Backlog::default(), Instant::now());
         lacks.note(&changed("/srv/a"), 1, now);
         assert_eq!(fetch(&mut lacks, later(1)), ["/srv/a"]);
-        assert!(lacks.next(0, later(2)).is_none(), "one after the other");
+        assert!(cut(&mut lacks, later(2)).is_none(), "one after the other");
         // After a broken connection, the next session's comparison finds the missing change.
         lacks.begin(2, true, later(3));
         assert_eq!((lacks.sum(), lacks.has_all(1)), ((Some(now), changed("").amount), false));
-        assert!(lacks.next(0, later(4)).is_none());
+        assert!(cut(&mut lacks, later(4)).is_none());
+        assert!(lacks.allow_commit());
         assert!(lacks.compared().is_some() && lacks.has_all(1));
         assert_eq!(lacks.sum(), (None, Amount::default()));
     }

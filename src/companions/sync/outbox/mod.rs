@@ -132,9 +132,7 @@ struct OutboxPeer {
     problem: Option<Message>,
     /// The session number, connection and start time; `None` if disconnected.
     session: Option<(u64, UnixStream, Instant)>,
-    /// Whether the receiver's release keeps a generation record, and the last generation that the
-    /// receiver reported.
-    has_record: bool,
+    /// The last generation that the receiver reported.
     reached: Option<Generation>,
     /// A request to compare by content has yet to be sent to the receiver.
     by_content: bool,

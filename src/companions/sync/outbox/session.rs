@@ -1,11 +1,11 @@
 //! The session with one receiver; its messages are in `protocol.rs`.
-use super::backlog::{InFlightBatch, InFlightPath, NextUpdate, StartTime};
+use super::backlog::{InFlightBatch, InFlightPath, StartTime};
 use super::cuts::Cutter;
 use super::{OutboxState, STACK, SyncOutbox};
 use crate::known_versions::{self, KnownVersions};
 use crate::protocol::{
-    Amount, ChangeBatch, ChangeEntry, CutRequest, CutSignal, Hello, LINE_MAX, OwnerLayout,
-    ReceiverReport, UsedAccount, Welcome, WirePath,
+    ChangeBatch, CutRequest, CutSignal, Hello, LINE_MAX, OwnerLayout, ReceiverReport, UsedAccount,
+    Welcome, WirePath,
 };
 use latido_api::replica::{ChangeLog, ReplicaRecord, new_epoch};
 use latido_core::generation::Generation;
@@ -15,7 +15,6 @@ use latido_platform::thread;
 use latido_replication::rewind::{self, ReplicaHistory, RewindVerdict};
 use latido_replication::role::is_protected;
 use serde::Serialize;
-use std::collections::BTreeSet;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::net::UnixStream;
@@ -38,7 +37,8 @@ const PROBLEM_MAX: usize = 500;
 
 /// The reason for the next message to a receiver.
 enum SessionStep {
-    Update(NextUpdate),
+    /// Tell the receiver to compare everything.
+    Compare,
     /// Tell the receiver to ask for a cut.
     Due,
     Answer(CutRequest),
@@ -66,16 +66,12 @@ impl SyncOutbox {
     }
 
     /// Why a receiver is refused. If its copy is no better, even an incomplete local copy is sent.
-    fn refusal(&self, hello: &Hello) -> Option<Message> {
+    fn refusal(&self, hello: &Hello, theirs: &Replica) -> Option<Message> {
         let own = self.recorder.replica();
-        if hello.replica.is_some_and(|theirs| is_protected(&theirs, &own, hello.cuts))
-            && !hello.yields
-        {
+        if is_protected(theirs, &own, true) && !hello.yields {
             return Some(msg!(sync_receiver_is_better, node = hello.node));
         }
-        // A receiver of a release without records may have better files than a damaged copy.
-        let compared = hello.replica.is_some() || own.integrity != Integrity::Damaged;
-        if own.integrity != Integrity::Complete && compared && self.sources.problem().is_none() {
+        if own.integrity != Integrity::Complete && self.sources.problem().is_none() {
             self.accept(|replica| replica.accept(new_epoch()));
         }
         self.unfit()
@@ -96,8 +92,13 @@ impl SyncOutbox {
         let node = hello.node.as_str();
         stream.set_read_timeout(None)?;
         stream.set_write_timeout(Some(STUCK))?;
-        if let Some(why) = self.refusal(hello) {
-            return send_line(stream, &Welcome { term, ..Welcome::refusing(&why) });
+        let refuse = |why| send_line(stream, &Welcome { term, ..Welcome::refusing(&why) });
+        // Without a record its copy could not be protected, and without cuts it would get nothing.
+        let Some(theirs) = hello.replica.filter(|_| hello.cuts) else {
+            return refuse(msg!(sync_release_too_old, node));
+        };
+        if let Some(why) = self.refusal(hello, &theirs) {
+            return refuse(why);
         }
         let end = Instant::now() + READY;
         let mut state = self.lock();
@@ -106,7 +107,7 @@ impl SyncOutbox {
         }
         // Register before sending `Welcome`, so that changes during its comparison are tracked.
         let own @ ReplicaHistory { shared, exchanged, .. } = self.recorder.history();
-        let session = state.arrive(hello, &shared, stream.try_clone()?);
+        let session = state.arrive(node, &theirs, &shared, stream.try_clone()?);
         drop(state);
         let paths = self.sync.paths.iter().map(|path| WirePath::from(path.as_path())).collect();
         let exclude = self.sync.exclude.clone();
@@ -114,16 +115,15 @@ impl SyncOutbox {
         let unseen = log.is_some();
         let cutter = Cutter::new(self, (node, session));
         let single = self.sync.paths.iter().filter(|it| self.recorder.is_single_file(it));
-        let layout = hello.cuts.then(|| OwnerLayout {
+        let layout = Some(OwnerLayout {
             frozen: cutter.frozen.as_path().into(),
             single_files: single.map(|it| it.as_path().into()).collect(),
             file_systems: self.sources.file_systems(),
         });
         let welcome = Welcome { term, layout, paths, exclude, unseen, log, ..Welcome::default() };
         send_line(stream, &Welcome { replica, shared, exchanged: Some(exchanged), ..welcome })?;
-        let theirs = |replica| ReplicaHistory { replica, shared: hello.shared, exchanged };
-        let verdict = hello.replica.map(|it| rewind::judge(&theirs(it), &own, hello.yields));
-        if verdict == Some(RewindVerdict::Overrule) {
+        let theirs = ReplicaHistory { replica: theirs, shared: hello.shared, exchanged };
+        if rewind::judge(&theirs, &own, hello.yields) == RewindVerdict::Overrule {
             // Send no generation: that would erase the evidence that this copy went back in time.
             self.lock().leave(node, session);
             return Ok(());
@@ -152,10 +152,8 @@ impl SyncOutbox {
             let (closed, urgent, now) = (state.closed, state.urgent, StartTime::now());
             let peer = state.current(node, session).filter(|_| !closed)?;
             let due = peer.backlog.due(urgent).filter(|_| !sent.due);
-            let step = if !peer.backlog.takes_cuts {
-                peer.backlog.next(urgent, now).map(SessionStep::Update)
-            } else if peer.backlog.request_comparison(now) {
-                Some(SessionStep::Update(NextUpdate::Whole))
+            let step = if peer.backlog.request_comparison(now) {
+                Some(SessionStep::Compare)
             } else {
                 let due = due.filter(|due| *due <= now.at).map(|_| SessionStep::Due);
                 peer.request.take().map(SessionStep::Answer).or(due)
@@ -163,7 +161,7 @@ impl SyncOutbox {
             // Report an empty backlog immediately, in case this node fails a moment later.
             let has_all = sent.lacked && peer.sum().0.is_none();
             let unannounced = peer.backlog.unannounced();
-            if matches!(step, Some(SessionStep::Update(_) | SessionStep::Due))
+            if matches!(step, Some(SessionStep::Compare | SessionStep::Due))
                 || unannounced.is_none()
             {
                 let sequence = state.sequence;
@@ -208,17 +206,7 @@ impl SyncOutbox {
                     (batch.entries, batch.size) = cutter.cut();
                     (batch.signal, sent.due) = (Some(CutSignal::Stage(request.ticket)), false);
                 }
-                SessionStep::Update(NextUpdate::Whole) => batch.whole = true,
-                SessionStep::Update(NextUpdate::Fetch(flight)) => {
-                    let handed = self.look_up(flight);
-                    batch.entries = handed.iter().map(entry).collect();
-                    batch.size =
-                        handed.iter().map(|it| it.amount.bytes).fold(0, u64::saturating_add);
-                    if let Some(peer) = self.lock().current(node, session) {
-                        peer.backlog.describe(&handed);
-                    }
-                    self.changed.notify_all();
-                }
+                SessionStep::Compare => batch.whole = true,
             }
             let mut state = self.lock();
             if state.hazards.accounts != sent.accounts {
@@ -269,35 +257,6 @@ impl SyncOutbox {
         if let Some(peer) = self.lock().peers.get_mut(node) {
             peer.complete &= peer.session.is_some() || peer.reached != Some(present);
         }
-    }
-
-    /// Inspects a batch's paths. Those in a directory that has become a file or a link are dropped,
-    /// because that change has its own entry.
-    fn look_up(&self, flight: InFlightBatch) -> Vec<InFlightPath> {
-        let (mut handed, mut directories) = (flight.handed, BTreeSet::new());
-        handed.retain_mut(|one| {
-            let parent = one.path.parent().unwrap_or(&one.path);
-            if !directories.contains(parent) {
-                let below = |above: &&Path| self.sync.paths.iter().all(|root| root != above);
-                let is_other =
-                    |above: &Path| std::fs::symlink_metadata(above).is_ok_and(|it| !it.is_dir());
-                if below(&&*one.path) && parent.ancestors().take_while(below).any(is_other) {
-                    return false;
-                }
-                directories.insert(parent.to_owned());
-            }
-            let found = std::fs::symlink_metadata(&one.path);
-            let is_directory = found.as_ref().is_ok_and(std::fs::Metadata::is_dir);
-            one.tree &= is_directory;
-            if one.tree {
-                one.amount = self.count(&one.path);
-            }
-            let file = found.ok().filter(|_| !is_directory);
-            file.iter().for_each(|found| one.amount = Amount { files: 1, bytes: found.len() });
-            one.version = file.map(|found| known_versions::version(&one.path, &found));
-            true
-        });
-        handed
     }
 
     /// Reads the receiver's reports until the connection ends.
@@ -442,7 +401,7 @@ impl super::OutboxPeer {
     fn add_status(&mut self, batch: &mut ChangeBatch, unseen: Option<ChangeLog>) {
         let (since, amount) = self.sum();
         let behind = since.map_or(0, |since| since.elapsed().as_millis().max(1));
-        if batch.signal.is_some() || !batch.entries.is_empty() {
+        if batch.signal.is_some() {
             batch.number = self.backlog.number;
         }
         batch.last = self.backlog.is_all_announced();
@@ -455,16 +414,20 @@ impl super::OutboxPeer {
 
 impl OutboxState {
     /// Registers a receiver and closes its previous session. Returns the new session's number.
-    fn arrive(&mut self, hello: &Hello, shared: &Generation, stream: UnixStream) -> u64 {
+    fn arrive(
+        &mut self,
+        node: &str,
+        theirs: &Replica,
+        shared: &Generation,
+        stream: UnixStream,
+    ) -> u64 {
         self.sessions += 1;
         self.sequence += 1;
-        let peer = self.peers.entry(hello.node.clone()).or_default();
+        let peer = self.peers.entry(node.to_owned()).or_default();
         // The backlog says nothing about a copy that has lost files or went back in time.
         let had = peer.reached.unwrap_or(*shared);
-        let is_same = |it: Replica| it.integrity.is_whole() && it.generation.contains(&had);
-        peer.complete &= hello.replica.is_none_or(is_same);
-        (peer.has_record, peer.reached, peer.deferred) = (hello.replica.is_some(), None, None);
-        (peer.backlog.takes_cuts, peer.request) = (hello.cuts, None);
+        peer.complete &= theirs.integrity.is_whole() && theirs.generation.contains(&had);
+        (peer.reached, peer.deferred, peer.request) = (None, None, None);
         peer.backlog.begin(self.sequence, peer.complete, StartTime::now());
         if let Some((_, before, _)) = peer.session.replace((self.sessions, stream, Instant::now()))
         {
@@ -484,20 +447,6 @@ impl OutboxState {
             peer.session = None;
             peer.problem = None;
         }
-    }
-}
-
-fn entry(handed: &InFlightPath) -> ChangeEntry {
-    let from = handed.from.as_deref().map(WirePath::from);
-    let bytes = if handed.version.is_some() { handed.amount.bytes } else { 0 };
-    let directory = handed.version.is_none() && handed.path.is_dir();
-    ChangeEntry {
-        path: WirePath::from(&*handed.path),
-        tree: handed.tree,
-        from,
-        directory,
-        bytes,
-        ..ChangeEntry::default()
     }
 }
 

@@ -17,7 +17,7 @@ const HANDED: Duration = Duration::from_secs(3);
 const FOLLOWS: Duration = Duration::from_secs(120);
 
 impl OutboxPeer {
-    /// Whether the receiver has reached this generation. A release without records reports none.
+    /// Whether the receiver has reached this generation.
     pub(super) fn has(&self, generation: &Generation) -> bool {
         self.reached.is_some_and(|reached| reached.contains(generation))
     }
@@ -41,7 +41,7 @@ impl SyncOutbox {
             loop {
                 let peer = state.peers.get(node).filter(|peer| peer.session.is_some());
                 // A peer that disconnects because its `paths` differ has reached no generation.
-                let follows = peer.filter(|peer| !peer.has_record || peer.reached.is_some());
+                let follows = peer.filter(|peer| peer.reached.is_some());
                 if follows.zip(upto).is_some_and(|(peer, upto)| peer.has_all(upto)) {
                     break;
                 }
@@ -78,8 +78,7 @@ impl SyncOutbox {
             state.handed_until = Some(end + HANDED);
         }
         let has_all = |peer: &OutboxPeer| {
-            let recorded = !peer.has_record || peer.has(&generation);
-            upto.is_some_and(|upto| peer.has_all(upto)) && recorded
+            upto.is_some_and(|upto| peer.has_all(upto)) && peer.has(&generation)
         };
         // Do not wait for a third node's initial copy.
         let helps = |peer: &OutboxPeer| {

@@ -2,14 +2,15 @@
 use super::*;
 use crate::area::OWN;
 use crate::known_versions::{self, KnownVersions};
-use crate::protocol::{ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome};
+use crate::protocol::{
+    ChangeBatch, ChangeEntry, CutSignal, Hello, LINE_MAX, ReceiverReport, Welcome,
+};
 use latido_testing::{on_own_disk, wait_for};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
 
 const SOON: Duration = Duration::from_secs(20);
 
@@ -75,66 +76,156 @@ impl Drop for Open {
     }
 }
 
-/// The other end of a connection.
+/// The sending half of a mock receiver.
+struct Reporter {
+    stream: UnixStream,
+    /// A cut or a comparison has yet to be committed.
+    is_staging: bool,
+    /// The generation that the next commit reaches.
+    reaches: Option<Generation>,
+}
+
+impl Reporter {
+    fn send(&mut self, report: ReceiverReport) {
+        let reached = self.reaches.filter(|_| !self.is_staging);
+        let line = serde_json::to_string(&ReceiverReport { reached, ..report }).expect("written");
+        // Some tests make the outbox close the connection.
+        let _ = self.stream.write_all(format!("{line}\n").as_bytes());
+    }
+}
+
+/// The other end of a connection. It asks for cuts only while a test reads from it.
 struct Receiver {
-    input: BufReader<UnixStream>,
-    thread: Option<std::thread::JoinHandle<()>>,
+    reporter: Arc<Mutex<Reporter>>,
+    batches: mpsc::Receiver<ChangeBatch>,
+    /// A batch that came instead of the permission to commit.
+    unread: Option<ChangeBatch>,
+    ticket: u64,
+    threads: Vec<std::thread::JoinHandle<()>>,
 }
 
 impl Receiver {
+    /// The greeting of a receiver whose record equals the owner's.
+    fn hello(outbox: &Open, node: &str) -> Hello {
+        let replica = Some(outbox.recorder.replica());
+        Hello { group: "www".into(), node: node.into(), replica, cuts: true, ..Hello::default() }
+    }
+
     fn connect(outbox: &Open, node: &str) -> (Receiver, Welcome) {
-        let (ours, theirs) = UnixStream::pair().expect("a pair");
-        ours.set_read_timeout(Some(SOON)).expect("set");
-        let hello = Hello { group: "www".into(), node: node.into(), ..Hello::default() };
+        Receiver::greet(outbox, Receiver::hello(outbox, node))
+    }
+
+    fn greet(outbox: &Open, hello: Hello) -> (Receiver, Welcome) {
+        let (stream, theirs) = UnixStream::pair().expect("a pair");
+        stream.set_read_timeout(Some(SOON)).expect("set");
         let outbox = outbox.0.clone();
-        let thread = std::thread::spawn(move || outbox.serve_receiver(hello, 7, theirs));
-        let mut receiver = Receiver { input: BufReader::new(ours), thread: Some(thread) };
-        let welcome = receiver.read().expect("a welcome");
-        (receiver, welcome)
+        let serves = std::thread::spawn(move || outbox.serve_receiver(hello, 7, theirs));
+        let mut lines = BufReader::new(stream.try_clone().expect("cloned")).lines();
+        let welcome = lines.next().expect("a welcome").expect("in time");
+        let reporter = Arc::new(Mutex::new(Reporter { stream, is_staging: false, reaches: None }));
+        let ((heard, batches), answers) = (mpsc::channel(), reporter.clone());
+        // A flush waits for the generation, which may be announced after the last commit.
+        let hears = std::thread::spawn(move || {
+            for line in lines.map_while(Result::ok) {
+                let batch: ChangeBatch = serde_json::from_str(&line).expect("known words");
+                if let Some(reaches) = batch.reaches {
+                    let mut reporter = lock(&answers);
+                    reporter.reaches = Some(reaches.generation);
+                    reporter.send(ReceiverReport::default());
+                }
+                let _ = heard.send(batch);
+            }
+        });
+        let threads = vec![serves, hears];
+        let receiver = Receiver { reporter, batches, unread: None, ticket: 0, threads };
+        (receiver, serde_json::from_str(&welcome).expect("known words"))
     }
 
     /// A receiver that has completed a full comparison.
     fn new(outbox: &Open, node: &str) -> Receiver {
         let (mut receiver, welcome) = Receiver::connect(outbox, node);
         assert_eq!(welcome.refused, None);
-        receiver.send_line(&ReceiverReport { compared: true, ..ReceiverReport::default() });
+        receiver.compared();
         until(|| outbox.peers().iter().any(|peer| peer.node == node && peer.complete));
         receiver
     }
 
-    fn read<T: DeserializeOwned>(&mut self) -> Option<T> {
-        let mut line = String::new();
-        let read = self.input.read_line(&mut line).expect("something in time");
-        (read > 0).then(|| serde_json::from_str(&line).expect("known words"))
+    /// The next batch; `None`: the connection has ended. Asks for a cut if one is due.
+    fn read(&mut self) -> Option<ChangeBatch> {
+        let batch = self.batches.recv_timeout(SOON);
+        assert_ne!(batch, Err(RecvTimeoutError::Timeout));
+        let batch = batch.ok()?;
+        if batch.signal == Some(CutSignal::Due) && !lock(&self.reporter).is_staging {
+            self.request(false);
+        }
+        Some(batch)
     }
 
-    fn send_line(&mut self, words: &impl Serialize) {
-        let line = serde_json::to_string(words).expect("written");
-        writeln!(self.input.get_mut(), "{line}").expect("sent");
+    fn report(&self, report: ReceiverReport) {
+        lock(&self.reporter).send(report);
     }
 
-    /// The next non-empty batch.
-    fn next_batch(&mut self) -> ChangeBatch {
+    fn request(&mut self, has_cut: bool) {
+        self.ticket += 1;
+        lock(&self.reporter).is_staging = true;
+        let request = Some(CutRequest { ticket: self.ticket, has_cut });
+        self.report(ReceiverReport { request, ..ReceiverReport::default() });
+    }
+
+    /// Asks for permission to commit, and acknowledges the cut. Returns what came instead.
+    fn commit(&mut self, compared: bool) -> Option<ChangeBatch> {
+        self.request(true);
         let start = Instant::now();
         loop {
-            assert!(start.elapsed() < SOON, "no news come");
-            let batch: ChangeBatch = self.read().expect("news");
-            if !batch.entries.is_empty() || batch.whole {
-                return batch;
+            assert!(start.elapsed() < SOON, "no commit is allowed");
+            let batch = self.read().expect("an answer");
+            if !compared && (batch.whole || !batch.entries.is_empty()) {
+                return Some(batch);
+            } else if batch.signal == Some(CutSignal::Stage(self.ticket)) {
+                self.request(true);
+            } else if batch.signal == Some(CutSignal::Commit(self.ticket)) {
+                let (mut reporter, done) = (lock(&self.reporter), batch.number);
+                reporter.is_staging = false;
+                reporter.send(ReceiverReport { done, compared, ..ReceiverReport::default() });
+                return None;
             }
         }
     }
 
-    fn done(&mut self, batch: &ChangeBatch) {
-        self.send_line(&ReceiverReport { done: batch.number, ..ReceiverReport::default() });
+    /// Ends a full comparison with a cut.
+    fn compared(&mut self) {
+        self.commit(true);
     }
 
-    /// Reads and acknowledges batches until one contains this path.
+    /// The next batch that has entries, or requests a comparison.
+    fn next_batch(&mut self) -> ChangeBatch {
+        let start = Instant::now();
+        loop {
+            assert!(start.elapsed() < SOON, "no news come");
+            let batch = self.unread.take().or_else(|| self.read()).expect("news");
+            if !batch.entries.is_empty() || batch.whole {
+                return batch;
+            } else if batch.signal == Some(CutSignal::Stage(self.ticket)) {
+                self.done();
+            }
+        }
+    }
+
+    /// Reports the last batch as staged. Returns whether it is committed; if not, another follows.
+    fn done(&mut self) -> bool {
+        self.unread = self.commit(false);
+        self.unread.is_none()
+    }
+
+    /// Stages batches until one with this path is committed.
     fn entry(&mut self, path: &Path) -> ChangeEntry {
+        let mut found = None;
         loop {
             let batch = self.next_batch();
-            self.done(&batch);
-            if let Some(entry) = batch.entries.into_iter().find(|entry| entry.path.0 == path) {
+            found = batch.entries.into_iter().find(|entry| entry.path.0 == path).or(found);
+            if self.done()
+                && let Some(entry) = found
+            {
                 return entry;
             }
         }
@@ -143,10 +234,8 @@ impl Receiver {
 
 impl Drop for Receiver {
     fn drop(&mut self) {
-        let _ = self.input.get_ref().shutdown(std::net::Shutdown::Both);
-        if let Some(thread) = self.thread.take() {
-            thread.join().expect("it ends well");
-        }
+        let _ = lock(&self.reporter).stream.shutdown(std::net::Shutdown::Both);
+        self.threads.drain(..).for_each(|thread| thread.join().expect("it ends well"));
     }
 }
 
@@ -171,7 +260,7 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
         assert_eq!(welcome.paths[0].0, ground.path("www"));
         assert_eq!(welcome.exclude, ["*.tmp", "/cache/"]);
         assert!(!outbox.peers()[0].complete);
-        pi.send_line(&ReceiverReport { compared: true, ..ReceiverReport::default() });
+        pi.compared();
         until(|| outbox.peers()[0].complete);
         let known = || {
             KnownVersions::open(&known_versions::place_of(
@@ -195,14 +284,14 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
             [&ground.www("cache"), &ground.www("new")],
             "a file `cache` is no directory"
         );
-        assert_eq!((batch.number, batch.files, batch.bytes, batch.whole), (1, 2, 10, false));
-        assert!(batch.behind_ms > 0);
+        assert_eq!((batch.files, batch.bytes, batch.whole), (2, 10, false));
+        assert!(batch.number > 0 && batch.behind_ms > 0);
         assert!(!known().has(version_of(&ground.www("new"))));
         let peer = &outbox.peers()[0];
         assert_eq!((peer.connected, peer.lag_s > 0, peer.files, peer.bytes), (true, true, 2, 10));
         // The file changes again before it arrives.
         fs::write(ground.www("new"), "123456").expect("written");
-        pi.done(&batch);
+        assert!(!pi.done(), "the cut is not intact");
         assert_eq!(pi.entry(&ground.www("new")).from, None);
         until(|| outbox.peers()[0].lag_s == 0 && outbox.peers()[0].files == 0);
         assert!(known().has(version_of(&ground.www("new"))));
@@ -210,7 +299,8 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
         fs::remove_file(ground.www("new")).expect("removed");
         assert!(!pi.entry(&ground.www("new")).tree, "gone");
         // Keepalives are sent while nothing changes.
-        let beat: ChangeBatch = pi.read().expect("news");
+        while pi.read().expect("news").behind_ms > 0 {}
+        let beat = pi.read().expect("news");
         assert_eq!((beat.number, beat.entries.len(), beat.behind_ms, beat.files), (0, 0, 0, 0));
         outbox.compare_now();
         assert!(pi.next_batch().whole);
@@ -237,7 +327,7 @@ fn what_is_missing_grows_while_a_receiver_is_away_and_shrinks_as_it_catches_up()
         fs::write(ground.www("beside"), "1").expect("written");
         lacks(5, 3001);
         let (mut pi, _) = Receiver::connect(&outbox, "pi");
-        pi.send_line(&ReceiverReport {
+        pi.report(ReceiverReport {
             left: Amount { files: 2, bytes: 2000 },
             ..ReceiverReport::default()
         });
@@ -245,7 +335,7 @@ fn what_is_missing_grows_while_a_receiver_is_away_and_shrinks_as_it_catches_up()
         fs::write(ground.www("meanwhile"), "22").expect("written");
         lacks(3, 2002);
         pi.entry(&ground.www("meanwhile"));
-        pi.send_line(&ReceiverReport { compared: true, ..ReceiverReport::default() });
+        pi.compared();
         lacks(0, 0);
     });
 }
@@ -265,7 +355,11 @@ fn a_directory_that_is_renamed_is_one_entry() {
         let first = &batch.entries[0];
         assert_eq!(first.path.0, ground.www("moved"));
         assert_eq!(first.from.as_ref().map(|from| &from.0), Some(&ground.www("many")));
-        assert!(first.tree && batch.entries.len() <= 2, "{:?}", batch.entries);
+        // After the hint come the parent and both names, but none of the files.
+        let rest: Vec<_> =
+            batch.entries[1..].iter().map(|it| (it.path.0.clone(), it.tree)).collect();
+        let (many, moved) = (ground.www("many"), ground.www("moved"));
+        assert_eq!(rest, [(ground.path("www"), false), (many, false), (moved, true)]);
     });
 }
 
@@ -288,9 +382,9 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
         std::thread::scope(|scope| {
             let flush = scope.spawn(|| outbox.flush(SOON, &|| false));
             pi.entry(&ground.www("file"));
-            let batch = nas.next_batch();
+            nas.next_batch();
             assert!(!flush.is_finished());
-            nas.done(&batch);
+            assert!(nas.done());
             flush.join().expect("no panic").expect("both have it");
         });
         upload("y");
@@ -301,7 +395,7 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
             assert_eq!(late, "nas is missing one file (2930 KiB)");
         });
         assert!(outbox.flush(SOON, &|| true).is_err(), "given up");
-        nas.send_line(&ReceiverReport {
+        nas.report(ReceiverReport {
             problem: Some("its disk is full".into()),
             ..ReceiverReport::default()
         });
@@ -328,31 +422,24 @@ fn a_file_that_changes_all_the_time_holds_up_no_other() {
         let outbox = ground.open(&[]);
         let mut pi = Receiver::new(&outbox, "pi");
         let (log, end) = (ground.www("log"), AtomicU32::new(0));
-        let (times, others) = std::thread::scope(|scope| {
+        std::thread::scope(|scope| {
             scope.spawn(|| {
-                while end.load(Ordering::Relaxed) == 0 {
+                let start = Instant::now();
+                while end.load(Ordering::Relaxed) == 0 && start.elapsed() < SOON {
                     fs::write(&log, "x").expect("written");
                     std::thread::sleep(Duration::from_millis(2));
                 }
             });
-            let (mut times, mut others) = (0, 0);
-            while times < 4 {
-                let name = ground.www(&format!("other{others}"));
-                others += 1;
+            let start = Instant::now();
+            pi.entry(&log);
+            for other in 0..6 {
+                let name = ground.www(&format!("other{other}"));
                 fs::write(&name, "").expect("written");
-                loop {
-                    let batch = pi.next_batch();
-                    pi.done(&batch);
-                    times += batch.entries.iter().filter(|entry| entry.path.0 == log).count();
-                    if batch.entries.iter().any(|entry| entry.path.0 == name) {
-                        break;
-                    }
-                }
+                pi.entry(&name);
             }
             end.store(1, Ordering::Relaxed);
-            (times, others)
+            assert!(start.elapsed() < SOON / 2, "the others waited for the writes to end");
         });
-        assert!(others > times + 1, "it was sent {times} times, among {others} other files");
         // A flush delivers the final content.
         fs::write(&log, "the end").expect("written");
         std::thread::scope(|scope| {
@@ -372,7 +459,7 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
         let mut pi = Receiver::new(&outbox, "pi");
         fs::rename(ground.path("www"), ground.path("away")).expect("renamed");
         // The outbox closes the connection and gives the reason on reconnection.
-        while let Some(batch) = pi.read::<ChangeBatch>() {
+        while let Some(batch) = pi.read() {
             assert_eq!((batch.entries.len(), batch.whole), (0, false), "{batch:?}");
         }
         let (_, welcome) = Receiver::connect(&outbox, "pi");
@@ -424,6 +511,18 @@ fn a_file_with_more_names_than_are_remembered_has_everything_compared() {
 }
 
 #[test]
+fn a_receiver_without_cuts_or_a_record_is_refused() {
+    let ground = Ground::new();
+    let outbox = ground.open(&[]);
+    let hello = Receiver::hello(&outbox, "pi");
+    for hello in [Hello { cuts: false, ..hello.clone() }, Hello { replica: None, ..hello }] {
+        let refused = Receiver::greet(&outbox, hello).1.refused.expect("refused");
+        assert!(refused.contains("older than 0.4.0"), "{refused}");
+    }
+    assert_eq!(outbox.peers(), []);
+}
+
+#[test]
 fn any_message_from_a_receiver_is_harmless() {
     on_own_disk(|| {
         let ground = Ground::new();
@@ -431,13 +530,13 @@ fn any_message_from_a_receiver_is_harmless() {
         for line in
             ["", "{", "[1]", r#"{"done": -1}"#, r#"{"done": 18446744073709551615}"#, "\0\u{1}"]
         {
-            let mut pi = Receiver::new(&outbox, "pi");
-            writeln!(pi.input.get_mut(), "{line}").expect("sent");
+            let pi = Receiver::new(&outbox, "pi");
+            writeln!(lock(&pi.reporter).stream, "{line}").expect("sent");
         }
         let mut pi = Receiver::new(&outbox, "pi");
         let endless = vec![b' '; LINE_MAX as usize + 10];
-        let _ = pi.input.get_mut().write_all(&endless);
-        while pi.input.read_line(&mut String::new()).is_ok_and(|read| read > 0) {}
+        let _ = lock(&pi.reporter).stream.write_all(&endless);
+        while pi.read().is_some() {}
         fs::write(ground.www("file"), "").expect("written");
         Receiver::new(&outbox, "pi");
     });
@@ -557,7 +656,7 @@ fn applying_all_batches_gives_the_same_files() {
                         assert!(!batch.whole, "nothing was lost");
                         is_last = batch.entries.iter().any(|entry| entry.path.0 == last);
                         follow(&ground, &batch);
-                        pi.done(&batch);
+                        pi.done();
                     }
                     flush.join().expect("no panic").expect("it has all");
                 });
@@ -599,8 +698,8 @@ mod as_root {
                 rustix::mount::mount("none", &place, "tmpfs", flags, None).expect("an empty disk");
                 let batch = pi.next_batch();
                 assert!(batch.whole && batch.unseen && batch.entries.is_empty(), "{batch:?}");
-                pi.send_line(&ReceiverReport { compared: true, ..ReceiverReport::default() });
-                while pi.read::<ChangeBatch>().expect("news").unseen {}
+                pi.compared();
+                while pi.read().expect("news").unseen {}
             }
         });
     }
@@ -643,7 +742,7 @@ mod as_root {
             let outbox = ground.open(&[]);
             let mut pi = Receiver::new(&outbox, "pi");
             rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::empty()).expect("unmounted");
-            while let Some(batch) = pi.read::<ChangeBatch>() {
+            while let Some(batch) = pi.read() {
                 assert_eq!((batch.entries.len(), batch.whole), (0, false), "{batch:?}");
             }
             let (_, welcome) = Receiver::connect(&outbox, "pi");
