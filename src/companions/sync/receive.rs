@@ -15,10 +15,8 @@ use super::receiver_state::ReceiverState;
 use super::record::RecordWriter;
 use super::subprocess::{Halt, OutputEnd, OutputLine, read_lines};
 use latido_api::SyncPeerReport;
-use latido_api::replica::before_records;
 use latido_config::FileSync;
 use latido_core::generation::Generation;
-use latido_core::replica::Replica;
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::changes::FsWatcher;
@@ -347,35 +345,29 @@ impl ReceiverShared {
                 return Err(msg!(sync_settings_differ, key, theirs, ours));
             }
         }
-        if welcome.layout.is_none() {
-            // It would never answer a request for a cut.
-            return Err(msg!(sync_unexpected_answer, answer = String::from_utf8_lossy(line)));
-        }
-        let is_image = self.check_history(&welcome)?;
+        // Without a record its copy could not be judged, and without a layout it takes no cuts.
+        let (Some(replica), Some(exchanged), Some(layout)) =
+            (welcome.replica, welcome.exchanged, &welcome.layout)
+        else {
+            return Err(msg!(sync_release_too_old, node = self.node));
+        };
+        let owner = ReplicaHistory { replica, shared: welcome.shared, exchanged };
+        let is_image = self.check_history(&owner)?;
         let own = self.copy.recorder.replica();
-        let mut trust = OwnerTrust::of(&welcome, &own);
+        let mut trust = OwnerTrust::of(&welcome, replica, &own);
         trust.is_image = is_image && own.integrity.is_whole();
         *lock(&self.copy.trust) = trust;
-        *lock(&self.copy.layout) = welcome.layout.clone();
+        *lock(&self.copy.layout) = Some(layout.clone());
         *lock(&self.owner) = Some(Arc::clone(output));
-        let mut state = lock(&self.state);
-        state.connected(Instant::now());
-        if welcome.replica.is_none() {
-            let has_history = own.generation != Generation::default();
-            let generation = if has_history { own.generation } else { before_records() };
-            state.assume(Replica { generation, provisional: false, ..own });
-        }
+        lock(&self.state).connected(Instant::now());
         Ok(())
     }
 
     /// Checks whether one of the copies went back in time (rule 16). Returns whether this one did.
-    fn check_history(&self, welcome: &Welcome) -> Result<bool, Message> {
-        let Some(replica) = welcome.replica else { return Ok(false) };
-        let exchanged = welcome.exchanged.unwrap_or(replica.generation);
-        let owner = ReplicaHistory { replica, shared: welcome.shared, exchanged };
+    fn check_history(&self, owner: &ReplicaHistory) -> Result<bool, Message> {
         let (copy, group, node, me) = (&self.copy, &self.sync.group, &self.node, &self.me);
         let yields = self.yields.load(Ordering::Relaxed);
-        let verdict = rewind::judge(&copy.recorder.history(), &owner, yields);
+        let verdict = rewind::judge(&copy.recorder.history(), owner, yields);
         let notify = |text: &Message| {
             if !self.rewind_reported.swap(true, Ordering::Relaxed) {
                 (copy.notify)(text);
@@ -388,7 +380,7 @@ impl ReceiverShared {
                 notify(&msg!(sync_went_back, group, node = me, good = node));
             }
             RewindVerdict::Overrule => {
-                copy.recorder.update(|it| it.change(|own| rewind::overrule(own, &replica)));
+                copy.recorder.update(|it| it.change(|own| rewind::overrule(own, &owner.replica)));
                 let why = msg!(sync_went_back, group, node, good = me);
                 notify(&why);
                 return Err(why);

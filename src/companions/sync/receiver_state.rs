@@ -162,11 +162,6 @@ impl ReceiverState {
         self.is_complete = false;
     }
 
-    /// Sets the state that a comparison reaches, for an owner without generation records.
-    pub(super) fn assume(&mut self, replica: Replica) {
-        self.reaches = Some(replica);
-    }
-
     pub(super) fn needs_comparison(&mut self, at: Instant) {
         self.needs += 1;
         self.compare_at = self.compare_at.min(at);

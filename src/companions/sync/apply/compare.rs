@@ -48,7 +48,6 @@ struct TreeDiff {
 #[derive(Default)]
 struct CompareTotals {
     counts: FileCounts,
-    deleted: u64,
     /// The deletions that nobody has observed.
     unexplained: HeldFiles,
     /// The space figures of each disk, by device number.
@@ -129,8 +128,7 @@ impl Applier<'_> {
         self.sample.merge(self.roots(), std::mem::take(&mut totals.sample));
         let is_backup = self.copy.recorder.with(|it| it.sample.clone()).has_reverted();
         hooks.overwrites();
-        let has_no_records = lock(&self.copy.trust).owner.is_none();
-        if is_backup || has_no_records && totals.counts.is_mass_deletion(totals.deleted, false) {
+        if is_backup {
             self.caution = Caution::All;
         }
         let short = totals.disks.into_values().find(|room| room.needs_steps());
@@ -290,7 +288,6 @@ impl Applier<'_> {
         let new = (!is_gone).then(|| (item.bytes, item.modified.unwrap_or(meta.mtime())));
         let provenance = self.provenance(path, meta, new);
         totals.counts.deleted_bytes += if is_gone { meta.len() } else { 0 };
-        totals.deleted += u64::from(is_gone);
         // Files created by the losing side of a split brain are saved without confirmation.
         let is_foreign = provenance == Provenance::Local && lock(&self.copy.trust).foreign;
         if is_gone && (provenance == Provenance::MaybeLost || is_foreign) {

@@ -14,7 +14,7 @@ const EXPLAINED_MAX: usize = 100_000;
 /// The evidence for whether the owner's changes are intentional or data loss.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OwnerTrust {
-    /// The owner's generation record, or `None` if the owner runs a release without records.
+    /// The owner's generation record; `None` before the first session.
     pub(crate) owner: Option<Replica>,
     /// The owner's files may have changed while they were not being watched.
     unseen: bool,
@@ -35,15 +35,13 @@ pub(crate) struct OwnerTrust {
 }
 
 impl OwnerTrust {
-    /// The trust at the start of a session.
-    pub(crate) fn of(welcome: &Welcome, own: &Replica) -> OwnerTrust {
-        let unrelated = welcome
-            .replica
-            .is_some_and(|owner| own.generation.relation(&owner.generation) == Relation::Unrelated);
+    /// The trust at the start of a session with an owner that has the record `owner`.
+    pub(crate) fn of(welcome: &Welcome, owner: Replica, own: &Replica) -> OwnerTrust {
+        let unrelated = own.generation.relation(&owner.generation) == Relation::Unrelated;
         let foreign = unrelated || !own.integrity.is_whole();
-        let is_overruled = welcome.replica.is_some_and(|it| it.decisions != own.decisions);
+        let is_overruled = owner.decisions != own.decisions;
         let mut trust =
-            OwnerTrust { owner: welcome.replica, foreign, is_overruled, ..OwnerTrust::default() };
+            OwnerTrust { owner: Some(owner), foreign, is_overruled, ..OwnerTrust::default() };
         trust.believe(welcome.unseen, welcome.log.as_ref().filter(|_| !unrelated), own);
         trust
     }

@@ -43,7 +43,7 @@ pub(super) struct StandbyCopy {
     /// Reports an event that needs an administrator.
     pub(super) notify: Box<dyn Fn(&Message) + Send + Sync>,
     pub(super) trust: Mutex<OwnerTrust>,
-    /// Where the owner keeps its files; `None`: its release does not support cuts.
+    /// Where the owner keeps its files; `None` before the first session.
     pub(super) layout: Mutex<Option<OwnerLayout>>,
     /// The changes that wait for an administrator's decision.
     pub(super) held: Mutex<HeldFiles>,
@@ -60,7 +60,7 @@ enum Caution {
     Usual,
     /// Those that differ only in their content: one of the disks may be failing.
     Content,
-    /// All: a backup was restored here, or an owner without a record lacks most files.
+    /// All: a backup was restored here.
     All,
 }
 

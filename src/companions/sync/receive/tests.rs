@@ -232,6 +232,20 @@ fn nothing_is_taken_from_an_ownership_that_is_over() {
 }
 
 #[test]
+fn nothing_is_taken_from_an_owner_without_a_record() {
+    let rig = Rig::new();
+    fs::write(rig.there.join("file"), "theirs").expect("written");
+    fs::write(rig.here.join("file"), "mine").expect("written");
+    rig.omit_record();
+    let receiver = rig.receive();
+    let why =
+        || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
+    until("it is told", || why().iter().any(|text| text.contains("older than 0.4.0")));
+    receiver.stop();
+    assert_eq!(fs::read(rig.here.join("file")).expect("there"), b"mine");
+}
+
+#[test]
 fn an_owner_that_has_moved_is_found() {
     let rig = Rig::new();
     fs::write(rig.there.join("file"), "x").expect("written");

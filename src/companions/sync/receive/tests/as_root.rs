@@ -132,20 +132,21 @@ fn an_owner_that_has_lost_its_files_deletes_no_other_copy() {
     for number in 0..150 {
         fs::write(rig.there.join(format!("{number:03}")), format!("text {number}")).expect("it");
     }
-    let follow = |times: usize| {
-        let receiver = rig.receive();
-        until("it is compared", || {
-            rig.reports().iter().filter(|report| report.compared).count() == times
-        });
-        receiver.stop();
-    };
-    follow(1);
+    rig.compare();
     assert_eq!(rig.kept(), vec![]);
     // Simulate that the owner's disk was replaced by an old one with a single file.
     (1..150).for_each(|number| {
         fs::remove_file(rig.there.join(format!("{number:03}"))).expect("removed");
     });
-    follow(2);
+    rig.restart();
+    let before = snapshot(&rig.here);
+    let receiver = rig.receive();
+    until("it waits for a decision", || receiver.held().files == 149);
+    assert!(before.keys().all(|name| rig.here.join(name).exists()));
+    receiver.shared.copy.recorder.update(|record| record.live.confirmed = true);
+    receiver.retry();
+    until("it is compared", || rig.reports().iter().any(|report| report.compared));
+    receiver.stop();
     assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
     assert_eq!(rig.kept().len(), 149);
 }
@@ -184,12 +185,18 @@ fn a_queue_that_has_run_empty_is_emptied_unless_nobody_saw_it() {
     job();
     rig.compare();
     assert!(!rig.here.join("job").exists());
-    assert_eq!(rig.kept(), [("job".into(), "send me".into())]);
+    assert_eq!(rig.kept(), [], "the owner has seen the deletion");
     job();
     rig.restart();
     let receiver = rig.receive();
     until("it is told", || receiver.problems().iter().any(|it| it.contains("is empty on pi")));
     assert!(rig.here.join("job").exists());
+    receiver.shared.copy.recorder.update(|record| record.live.confirmed = true);
+    receiver.retry();
+    until("it is compared", || rig.reports().iter().any(|report| report.compared));
+    receiver.stop();
+    assert!(!rig.here.join("job").exists());
+    assert_eq!(rig.kept(), [("job".into(), "send me".into())]);
 }
 
 #[test]

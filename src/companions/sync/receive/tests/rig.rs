@@ -1,16 +1,19 @@
-//! A mock owner on the same machine. It sends no generation record.
+//! A mock owner on the same machine.
 use crate::protocol::{
     ChangeBatch, ChangeEntry, CutSignal, Hello, OwnerLayout, ReceiverReport, Welcome,
 };
 use crate::receive::{OwnerLink, Receiver};
 use crate::record::RecordWriter;
 use latido_config::FileSync;
+use latido_core::generation::Generation;
+use latido_core::replica::{Integrity, Replica};
 use latido_testing::{TempDir, wait_for, write_script};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -63,6 +66,8 @@ struct Owner {
     down: Mutex<Option<File>>,
     /// The changes that the receiver has yet to ask for. It is locked before `down`.
     due: Mutex<ChangeBatch>,
+    /// The value of `unseen` in the welcome, which every batch has to repeat.
+    unseen: AtomicBool,
 }
 
 impl Owner {
@@ -73,6 +78,7 @@ impl Owner {
         let Some(hello) = lines.next() else { return Ok(()) };
         let hello: Hello = serde_json::from_str(&hello).expect("a hello");
         assert_eq!((hello.group.as_str(), hello.node.as_str()), ("www", "debian"));
+        self.unseen.store(welcome.unseen, Ordering::Relaxed);
         let down = OpenOptions::new().write(true).open(session.join("down"))?;
         write(self.down.lock().expect("no panic").insert(down), welcome)?;
         for line in lines {
@@ -83,12 +89,17 @@ impl Owner {
             let mut due = self.due.lock().expect("no panic");
             let signal = if due.entries.is_empty() { CutSignal::Commit } else { CutSignal::Stage };
             let signal = Some(signal(request.ticket));
-            self.send(&ChangeBatch { signal, ..std::mem::take(&mut *due) })?;
+            self.send(ChangeBatch {
+                signal,
+                reaches: welcome.replica,
+                ..std::mem::take(&mut *due)
+            })?;
         }
         Ok(())
     }
 
-    fn send(&self, batch: &ChangeBatch) -> io::Result<()> {
+    fn send(&self, batch: ChangeBatch) -> io::Result<()> {
+        let batch = &ChangeBatch { unseen: self.unseen.load(Ordering::Relaxed), ..batch };
         write(self.down.lock().expect("no panic").as_mut().expect("connected"), batch)
     }
 }
@@ -137,7 +148,11 @@ impl Rig {
         let sessions = OpenOptions::new().read(true).write(true).open(self.dir.join("sessions"));
         let sessions = BufReader::new(sessions.expect("a fifo"));
         let (owner, unseen) = (Arc::clone(&self.owner), self.dir.join("unseen"));
+        let unrecorded = self.dir.join("unrecorded");
         std::thread::spawn(move || {
+            let generation = Generation::default().with_epoch(77);
+            let record =
+                Replica { integrity: Integrity::Complete, generation, ..Replica::default() };
             for session in sessions.lines().map_while(Result::ok) {
                 let owner = Arc::clone(&owner.lock().expect("no panic"));
                 let paths = sync.paths.iter().map(|path| path.as_path().into()).collect();
@@ -145,6 +160,8 @@ impl Rig {
                 let layout = Some(OwnerLayout::default());
                 let welcome =
                     Welcome { term: TERM, layout, paths, exclude, unseen, ..Welcome::default() };
+                let replica = Some(record).filter(|_| !unrecorded.exists());
+                let welcome = Welcome { replica, exchanged: Some(generation), ..welcome };
                 // Ignore the result: serving fails if the receiver has gone meanwhile.
                 std::thread::spawn(move || owner.serve(Path::new(&session), &welcome));
             }
@@ -185,7 +202,7 @@ impl Rig {
         due.entries.extend(entries);
         (due.number, due.files) = (*number, due.entries.len() as u64);
         let (signal, files) = (Some(CutSignal::Due), due.files);
-        owner.send(&ChangeBatch { signal, files, ..ChangeBatch::default() }).expect("heard");
+        owner.send(ChangeBatch { signal, files, ..ChangeBatch::default() }).expect("heard");
     }
 
     fn owner(&self) -> Arc<Owner> {
@@ -204,6 +221,11 @@ impl Rig {
     /// while.
     pub(super) fn restart(&self) {
         fs::write(self.dir.join("unseen"), "").expect("marked");
+    }
+
+    /// From now on, the owner sends no generation record.
+    pub(super) fn omit_record(&self) {
+        fs::write(self.dir.join("unrecorded"), "").expect("marked");
     }
 
     /// Runs a receiver until it has finished a full comparison.
