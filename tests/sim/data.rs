@@ -306,7 +306,7 @@ impl World {
     fn connect(&mut self, from: usize, to: usize, yields: bool) {
         self.data.disks[to].source = None;
         let (theirs, ours) = (self.data.disks[from].record, self.data.disks[to].record);
-        if !self.reaches(from, to) || role::is_protected(&ours, &theirs, true) && !yields {
+        if !self.reaches(from, to) || role::is_protected(&ours, &theirs) && !yields {
             return;
         }
         if theirs.integrity != Integrity::Complete {

@@ -43,10 +43,9 @@ pub fn choose<N: Copy + Eq>(facts: RoleFacts<N>, is_alive: impl Fn(N) -> bool) -
     }
 }
 
-/// Whether a receiver's copy must not be overwritten with the sender's. `weighs`: what diverged
-/// copies have written is compared too.
-pub fn is_protected(receiver: &Replica, sender: &Replica, weighs: bool) -> bool {
-    receiver.is_better_than(sender) || weighs && receiver.outweighs(sender)
+/// Whether a receiver's copy must not be overwritten with the sender's.
+pub fn is_protected(receiver: &Replica, sender: &Replica) -> bool {
+    receiver.is_better_than(sender) || receiver.outweighs(sender)
 }
 
 #[cfg(test)]

@@ -237,7 +237,6 @@ impl Replicas {
         if ours.yields {
             return false;
         }
-        let weighs = ours.weighs && theirs.weighs;
         let (serves, served) = (cx.is_running_at(id, one), cx.is_running_at(id, other));
         let (ours, theirs) = ((&ours.replica, ours.conceded), (&theirs.replica, theirs.conceded));
         match ours.0.order(theirs.0) {
@@ -247,8 +246,8 @@ impl Replicas {
                 last && !serves && !served && !on(Mutation::ForgetsLastOwner)
             }
             Some(order) => order == Ordering::Greater,
-            None if weighs && ours.0.outweighs(theirs.0) => true,
-            None if weighs && theirs.0.outweighs(ours.0) => false,
+            None if ours.0.outweighs(theirs.0) => true,
+            None if theirs.0.outweighs(ours.0) => false,
             // Both have written about as much, so the one that serves clients wins.
             None if serves || served => !served,
             None => {

@@ -33,7 +33,7 @@ struct ReplicaReport {
     forces: bool,
     /// Whether the node is copying files in preparation for a switchover.
     copying: bool,
-    /// Its release compares what diverged copies have written.
+    /// Always set: 0.4.0 compares what diverged copies have written only with this flag.
     weighs: bool,
     /// The number of switchovers that the node has cancelled.
     refusals: u8,

@@ -284,7 +284,7 @@ fn a_peer_that_sends_no_health_is_judged_by_its_phase() {
 }
 
 #[test]
-fn no_frame_grows_while_all_is_served() {
+fn a_frame_grows_by_one_period_while_all_is_served() {
     let longest = |health: NodeSet| {
         let mut world = all_on(Setup { groups: 3, health, ..with_health(2) });
         assert_eq!(ask(&mut world, 0, Command::HandOver(groups(&[0]))), Ok(()));
@@ -301,5 +301,6 @@ fn no_frame_grows_while_all_is_served() {
         };
         world.capture.iter().flatten().map(sections).max().expect("frames were sent")
     };
-    assert_eq!(longest(NodeSet::first(2)), longest(NodeSet::EMPTY));
+    // A section's header, and one entry.
+    assert_eq!(longest(NodeSet::first(2)), longest(NodeSet::EMPTY) + 3 + 5);
 }

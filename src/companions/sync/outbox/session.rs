@@ -68,7 +68,7 @@ impl SyncOutbox {
     /// Why a receiver is refused. If its copy is no better, even an incomplete local copy is sent.
     fn refusal(&self, hello: &Hello, theirs: &Replica) -> Option<Message> {
         let own = self.recorder.replica();
-        if is_protected(theirs, &own, true) && !hello.yields {
+        if is_protected(theirs, &own) && !hello.yields {
             return Some(msg!(sync_receiver_is_better, node = hello.node));
         }
         if own.integrity != Integrity::Complete && self.sources.problem().is_none() {

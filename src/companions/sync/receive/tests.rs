@@ -239,7 +239,7 @@ fn nothing_is_taken_from_an_owner_without_a_record() {
     rig.omit_record();
     let receiver = rig.receive();
     let why =
-        || lock(&receiver.shared.state).troubles(Instant::now() + Duration::from_secs(60), false);
+        || lock(&receiver.shared.state).problems(Instant::now() + Duration::from_secs(60), false);
     until("it is told", || why().iter().any(|text| text.contains("older than 0.4.0")));
     receiver.stop();
     assert_eq!(fs::read(rig.here.join("file")).expect("there"), b"mine");
