@@ -85,7 +85,8 @@ fn the_map_names_every_crate_and_only_paths_that_exist() {
     for folder in crates() {
         assert!(map.contains(&format!("`{folder}`")), "ARCHITECTURE.md does not name {folder}");
     }
-    for path in map.split('`').skip(1).step_by(2).filter(|name| name.contains('/')) {
+    let is_path = |name: &&str| name.contains('/') && !name.contains('\n');
+    for path in map.split('`').skip(1).step_by(2).filter(is_path) {
         assert!(repository(path).exists(), "ARCHITECTURE.md names {path}, which is not there");
     }
 }

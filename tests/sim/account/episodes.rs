@@ -49,7 +49,7 @@ impl Episode {
 
 /// How the episodes of a run are spread over time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Pace {
+pub enum EpisodePace {
     /// They follow each other closely or after a pause, and some overlap.
     Mixed,
     /// They are short, and each begins before the nodes have recovered from the last.
@@ -57,8 +57,8 @@ pub enum Pace {
 }
 
 /// A few episodes.
-pub(super) fn draw(setup: &Setup, pace: Pace, random: &mut Random) -> Vec<Episode> {
-    let is_burst = pace == Pace::Burst;
+pub(super) fn draw(setup: &Setup, pace: EpisodePace, random: &mut Random) -> Vec<Episode> {
+    let is_burst = pace == EpisodePace::Burst;
     let (mut all, mut calm) = (Vec::<Episode>::new(), if is_burst { 0 } else { 40 * SECOND });
     let time = |random: &mut Random, least: u64, most: u64| {
         random.between(least * SECOND, most * SECOND) / STEP * STEP

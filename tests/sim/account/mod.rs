@@ -7,7 +7,7 @@ mod node;
 mod phone;
 
 pub(crate) use client::SimClient;
-pub use episodes::Pace;
+pub use episodes::EpisodePace;
 
 use crate::fault::Fault;
 use crate::machine::PendingInput;
@@ -59,7 +59,7 @@ pub fn setup(seed: u64) -> Setup {
 ///
 /// # Errors
 /// The first [`Violation`]. A panic counts as one.
-pub fn run(seed: u64, pace: Pace) -> Result<Summary, Violation> {
+pub fn run(seed: u64, pace: EpisodePace) -> Result<Summary, Violation> {
     swarm::run_with(setup(seed), |world| AccountSite::new(world, seed).play(pace))
 }
 
@@ -101,7 +101,7 @@ impl<'a> AccountSite<'a> {
         AccountSite { world, random, names, reporters, phone, episodes, presence }
     }
 
-    fn play(mut self, pace: Pace) -> Result<(), Violation> {
+    fn play(mut self, pace: EpisodePace) -> Result<(), Violation> {
         (0..self.world.setup.machines()).for_each(|it| self.world.apply(Fault::PowerOn(it)));
         self.episodes = episodes::draw(&self.world.setup, pace, &mut self.random);
         let repaired = self.episodes.iter().map(|it| it.until).max().unwrap_or(0);

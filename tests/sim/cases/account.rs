@@ -1,10 +1,10 @@
 //! The history and the notifications, compared with what a client and a phone have seen.
-use latido_sim::account::{self, Pace};
+use latido_sim::account::{self, EpisodePace};
 
 #[test]
 fn users_are_told_what_happened() {
     for seed in 1..=40 {
-        account::run(seed, Pace::Mixed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"));
+        account::run(seed, EpisodePace::Mixed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"));
     }
 }
 
@@ -56,7 +56,8 @@ const BURSTS_FAILED_ONCE: &[(&str, &[u64])] = &[
 
 #[test]
 fn accounts_that_were_once_wrong() {
-    for (pace, all) in [(Pace::Mixed, FAILED_ONCE), (Pace::Burst, BURSTS_FAILED_ONCE)] {
+    for (pace, all) in [(EpisodePace::Mixed, FAILED_ONCE), (EpisodePace::Burst, BURSTS_FAILED_ONCE)]
+    {
         for (cause, seeds) in all {
             for seed in *seeds {
                 account::run(*seed, pace)
@@ -73,8 +74,8 @@ fn accounts_that_were_once_wrong() {
 fn failing_bursts() {
     let number = |name, default| std::env::var(name).map_or(default, |it| it.parse().expect(name));
     let (first, seeds) = (number("LATIDO_SIM_SEED", 1_u64), number("LATIDO_SIM_SEEDS", 200));
-    let failed =
-        (first..first + seeds).filter_map(|it| Some((it, account::run(it, Pace::Burst).err()?)));
+    let failed = (first..first + seeds)
+        .filter_map(|it| Some((it, account::run(it, EpisodePace::Burst).err()?)));
     let count = failed.inspect(|(seed, why)| println!("{why}\nseed {seed}")).count();
     assert_eq!(count, 0, "of {seeds} seeds");
 }

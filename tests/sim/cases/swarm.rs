@@ -230,8 +230,8 @@ fn disk_seeds() {
 
 #[test]
 fn account_seeds() {
-    use latido_sim::account::{Pace, run};
-    swarm(|seed| run(seed, Pace::Mixed).unwrap_or_else(|why| panic!("{why}\nseed {seed}")));
+    use latido_sim::account::{EpisodePace, run};
+    swarm(|seed| run(seed, EpisodePace::Mixed).unwrap_or_else(|why| panic!("{why}\nseed {seed}")));
 }
 
 #[test]

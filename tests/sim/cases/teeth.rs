@@ -111,7 +111,7 @@ fn site(seed: u64) -> Result<swarm::Summary, Violation> {
 
 /// The swarm for what users are told, in which only one invariant counts.
 fn account<const INVARIANT: u8>(seed: u64) -> Result<swarm::Summary, Violation> {
-    match latido_sim::account::run(seed, latido_sim::account::Pace::Mixed) {
+    match latido_sim::account::run(seed, latido_sim::account::EpisodePace::Mixed) {
         Err(other) if !other.what.starts_with(&format!("{INVARIANT}:")) => Ok(Default::default()),
         result => result,
     }
