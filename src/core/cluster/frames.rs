@@ -4,7 +4,7 @@ use crate::context::base_context;
 use crate::fencing::GoodbyeState;
 use crate::groups::Group;
 use crate::groups::context::group_context;
-use crate::id::{LinkId, LinkSet, NodeId};
+use crate::id::{Incarnation, LinkId, LinkSet, NodeId};
 use crate::io::shared::SharedTopic;
 use crate::io::{Output, Phase};
 use crate::limits::FRAME_MAX;
@@ -80,8 +80,7 @@ impl Cluster {
         }
         let has_restarted = frame.before != Some(header.incarnation);
         if let Some(places) = places {
-            let refused = self.replicas.read_section(node, (places, rest), has_restarted);
-            refused.iter().for_each(|id| self.placement.drop_refused_order(id));
+            self.route_replicas(&frame, body.predecessor, (places, rest));
         }
         self.evidence.read_section(node, places.zip(evidence));
         if has_changed && !is_witness {
@@ -108,6 +107,20 @@ impl Cluster {
         self.peers.set_board(node, board);
         self.fences.read_power_answer(&base_context!(self), node, answers.unwrap_or_default());
         Ok(has_changed)
+    }
+
+    fn route_replicas(
+        &mut self,
+        PeerFrame { header, before, .. }: &PeerFrame,
+        predecessor: Option<Incarnation>,
+        rest: (&Places, &[u8]),
+    ) {
+        let has_restarted = *before != Some(header.incarnation);
+        if has_restarted && before.is_some() && predecessor != *before {
+            self.replicas.note_boot();
+        }
+        let refused = self.replicas.read_section(header.node, rest, has_restarted);
+        refused.iter().for_each(|id| self.placement.drop_refused_order(id));
     }
 
     fn route_shared(&mut self, node: NodeId, rest: &[u8], has_restarted: bool) {

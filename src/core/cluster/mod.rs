@@ -340,6 +340,9 @@ impl Cluster {
     }
 
     fn turn_copies(&mut self) {
+        for id in self.replicas.replicated().iter() {
+            self.replicas.watch_following(&group_context!(self), id, &mut self.fx);
+        }
         self.disks.watch_copies(&group_context!(self), &mut self.fx);
         self.evidence.watch(&evidence_context!(self), &mut self.fx);
         let faults = self.evidence.faults(&evidence_context!(self));

@@ -79,6 +79,14 @@ impl Replicas {
         self.copies_mut(id).barred = if beaten == all { NodeSet::EMPTY } else { barred };
     }
 
+    /// Withholds the report that this copy follows an owner while that owner may be a past one.
+    pub(crate) fn watch_following(&mut self, cx: &GroupContext<'_>, id: GroupId, fx: &mut Effects) {
+        let copies = self.copies_mut(id);
+        copies.has_lost_owner &= !cx.config.others().any(|node| cx.is_running_at(id, node));
+        let follows = copies.is_following && !copies.has_lost_owner;
+        self.announce_copy(cx, id, |own| own.replica.follows = follows, fx);
+    }
+
     /// Whether the state of its copy prevents `node` from starting the group.
     pub(crate) fn is_barred(&self, id: GroupId, node: NodeId) -> bool {
         self.copies(id).barred.contains(node)

@@ -54,13 +54,17 @@ struct ReplicaEntry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 struct Copies {
-    /// The last report of each node, including this one. `None`: it has no copy, or its release
-    /// reports none.
+    /// The last report of each node, including this one. `None`: it has no copy.
     of: [Option<ReplicaReport>; VOTERS_MAX],
     /// Nodes that have a copy whose entry has not arrived yet.
     awaited: NodeSet,
     /// The nodes on which the group must not start, as of the last turn.
     barred: NodeSet,
+    /// The companion's last word on whether this copy follows an owner.
+    is_following: bool,
+    /// A peer has booted, and none has run the group since. What this copy has followed is then an
+    /// owner of the past, which may have written on for any time while this machine was paused.
+    has_lost_owner: bool,
     /// When this node began to wait for a rival owner of the group.
     rival_since: Option<Instant>,
     switchover: Switchover,
@@ -169,15 +173,22 @@ impl Replicas {
         self.used.set(id, true);
         let owned = cx.config.others().any(|node| cx.is_running_at(id, node));
         let steady = owned || cx.groups.get(id).is_up();
-        let own = &mut self.groups[id.index()].of[cx.config.me.index()];
-        let own = own.get_or_insert_default();
+        let copies = self.copies_mut(id);
+        copies.is_following = replica.follows;
+        let follows = replica.follows && !copies.has_lost_owner;
+        let own = copies.of[cx.config.me.index()].get_or_insert_default();
         own.weighs = true;
         let before = own.replica;
         let replicated = before.replicated | replica.replicated;
-        own.replica = Replica { sure: before.sure, replicated, ..replica };
+        own.replica = Replica { sure: before.sure, replicated, follows, ..replica };
         // While the group runs, a new generation alone can wait for the next heartbeat.
         let written = Replica { generation: replica.generation, ..before };
         fx.send_if(own.replica != if steady { written } else { before });
+    }
+
+    /// A peer's engine is not the successor of the one that this node knew, as after a boot.
+    pub(crate) fn note_boot(&mut self) {
+        self.used.iter().for_each(|id| self.copies_mut(id).has_lost_owner = true);
     }
 
     /// Reads the section of a peer's newest frame. `renewed`: it is from a new incarnation. Returns

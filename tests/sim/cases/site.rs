@@ -96,6 +96,19 @@ fn a_standby_that_has_caught_up_is_not_outdated_by_an_old_request() {
     replay(SiteData::Disk, SiteLayout::Serial, story).unwrap_or_else(|it| panic!("{it}"));
 }
 
+/// The owner has written alone, and its power-off by hand has voided its record.
+#[test]
+fn a_paused_standby_does_not_count_as_following_an_owner_that_has_booted() {
+    for pause in ["Machine(1, Pause)", "Machine(1, PauseClock)"] {
+        let story = format!(
+            "Fault({pause}), 12000 ms; Fault(Machine(0, PowerOff)), 12000 ms; \
+             Fault(Port(0, Unplugged)), 12000 ms; Repair(Machine(0, PowerOff)), 12000 ms; \
+             Repair({pause}), 12000 ms"
+        );
+        replay(SiteData::Files, SiteLayout::Serial, &story).unwrap_or_else(|it| panic!("{it}"));
+    }
+}
+
 #[test]
 #[ignore = "takes minutes; part of the full run"]
 fn no_sequence_of_faults_of_a_site_loses_a_write_or_its_service() {
