@@ -33,6 +33,8 @@ pub(super) struct WriteLedger {
     /// to its core.
     met: [bool; VOTERS_MAX],
     reported: [Option<Replica>; VOTERS_MAX],
+    /// Per node: the writes that it lacked when it last started the group.
+    lacked: [Writes; VOTERS_MAX],
 }
 
 impl WriteLedger {
@@ -189,9 +191,14 @@ impl World {
         if ours.incomplete && ours.record.replicated && others().any(silent) {
             return Err(self.violation(format!("n{node} starts on a part of the files, alone")));
         }
-        if ours.record.waits && !ledger.met[node] && missing != 0 {
-            return Err(self.violation(format!("n{node} does not wait, and lacks {missing:#b}")));
+        // Rule 20: the last writer goes on without the files that were unsent at its takeover, and
+        // a reinstalled node knows of no other copy.
+        let newly = missing & !ledger.lacked[node];
+        let is_reinstalled = ours.record.integrity == Integrity::Foreign && !ours.record.replicated;
+        if ours.record.waits && !ledger.met[node] && newly != 0 && !is_reinstalled {
+            return Err(self.violation(format!("n{node} does not wait, and lacks {newly:#b}")));
         }
+        self.data.ledger.lacked[node] = missing;
         // Excuse the writes that are in no record: they were unsent at a takeover.
         let recorded = self.data.disks.iter().fold(0, |all, disk| all | disk.recorded);
         self.data.ledger.excused |= missing & !recorded;

@@ -40,6 +40,9 @@ const FAILED_ONCE_FILES: &[u64] = &[
 ];
 /// Failed seeds of the data swarm.
 const FAILED_ONCE_DATA: &[u64] = &[
+    // The checker expected a wait of the last writer, and of a reinstalled node.
+    25,
+    29,
     // The owner with the better files yielded, because a move had been forced seconds before.
     239_258_470_737_520,
     // The checker treated diverged generations as ordered, because all files had arrived.

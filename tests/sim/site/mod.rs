@@ -226,14 +226,14 @@ fn step_text((event, pause): &(SiteEvent, u64)) -> String {
 
 /// Tries every sequence within the bounds, those with the fewest faults first. A violation ends its
 /// sequence, and `report` says whether the search goes on.
-///
-/// # Panics
-/// If a site without faults has a violation.
 pub fn search(
     bounds: SiteBounds,
     mut report: impl FnMut(Violation) -> ControlFlow<()>,
 ) -> SiteCounts {
-    let first = PairSite::new(bounds).unwrap_or_else(|violation| panic!("{violation}"));
+    // The site's first days have faults too.
+    let Ok(first) = PairSite::new(bounds).map_err(&mut report) else {
+        return SiteCounts::default();
+    };
     let (mut seen, mut counts) = (BTreeSet::from([first.looks()]), SiteCounts::default());
     let mut queue = VecDeque::new();
     first.queue_steps(&mut queue);

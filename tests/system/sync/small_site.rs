@@ -120,5 +120,8 @@ fn an_owner_that_hears_nothing_releases_its_group_without_a_last_copy() {
     fs::write(site.files.disk(NODES[owner], "incoming/late"), "late").expect("a file");
     assert_eq!(site.writer(), 1 - owner);
     let log = site.files.scene.log(NODES[owner]);
-    assert!(log.contains("is missing one file") && !log.contains("not connected"), "{log}");
+    assert!(
+        log.contains(&format!("{} is missing", NODES[1 - owner])) && !log.contains("not connected"),
+        "{log}"
+    );
 }
