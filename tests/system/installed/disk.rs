@@ -21,6 +21,7 @@ initial_dead = "2s"
 
 [quorum]
 rule = "assume-dead"
+allow_shared_disks = true
 
 [keys]
 file = "/etc/latido/keys"
