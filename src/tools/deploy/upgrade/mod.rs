@@ -50,7 +50,6 @@ pub fn run(args: &UpgradeOptions) -> Result<String, String> {
     lock_all(&machines)?;
     let members = machines.iter().map(ClusterMember::read).collect::<Result<Vec<_>, _>>()?;
     let version = preflight::common_version(&machines, args).map_err(unchanged)?;
-    oldest::check_program(&version).map_err(unchanged)?;
     let steps = plan::steps(&members)?;
     oldest::check_nodes(&members, &steps).map_err(unchanged)?;
     if steps.is_empty() {

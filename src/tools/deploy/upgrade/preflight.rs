@@ -9,7 +9,7 @@ use latido_api::orders::forecast;
 use latido_messages::{Message, msg};
 use serde_json::Value;
 
-/// The new version, which must be the same for all machines.
+/// The new version, which must be the same for all machines, and not too old.
 pub(super) fn common_version(
     machines: &[AgentSession],
     args: &UpgradeOptions,
@@ -20,6 +20,7 @@ pub(super) fn common_version(
         Some(machine) => version_on(machine)?,
         None => return Err(localized(msg!(upgrade_all_packaged, program = PROGRAM))),
     };
+    super::oldest::check_program(&version)?;
     for machine in machines {
         let found = version_on(machine)?;
         let why = match (found == version, machine.packaged) {
