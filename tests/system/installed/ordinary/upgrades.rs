@@ -88,8 +88,14 @@ fn a_released_pair_with_files_and_a_witness_is_upgraded_by_one_command() {
         "latido upgrade --program /usr/lib/latido/previous/latido --without pi --without nas",
     );
     assert_all_run(&[laptop], "/opt/old");
-    let named = "laptop runs version 0.";
-    pi.until(named, || pi.does("latido status").contains(named));
+    // Until the next release is numbered, both programs have one version.
+    let version = |node: &Machine| node.does("latido --version");
+    if version(laptop) == version(pi) {
+        assert!([laptop, pi].iter().all(|node| !node.does("latido status").contains("version")));
+    } else {
+        let named = "laptop runs version 0.";
+        pi.until(named, || pi.does("latido status").contains(named));
+    }
 }
 
 #[test]
