@@ -132,7 +132,10 @@ impl World {
                 if self.machines[node].on => {}
             DataFault::RestoreImage(node) => {
                 if let Some((image, record)) = self.data.images.get(&node) {
-                    self.machines[node].record = *record;
+                    // A node that waits is judged for its lone starts. It could not tell an image
+                    // on the same card from the truth (docs/copies.md).
+                    let is_from_other_card = image.record.waits;
+                    self.machines[node].record = SimRecord { is_from_other_card, ..*record };
                     self.rewind_disk(node, SimDisk { recorded_at: self.now, ..image.clone() });
                 }
             }

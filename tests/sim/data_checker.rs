@@ -99,6 +99,7 @@ impl World {
         let old = std::mem::replace(&mut self.data.disks[node], image);
         let (disks, ledger) = (&self.data.disks, &mut self.data.ledger);
         let others = || disks.iter().enumerate().filter(|it| it.0 != node).map(|it| it.1);
+        ledger.lacked[node] = 0;
         ledger.secured = others().fold(0, |all, disk| all | disk.shared.1 & disk.files);
         ledger.excused |= old.files & !ledger.secured;
         ledger.destroyed |= (old.files | old.saved) & !others().fold(0, |all, it| all | it.files);
@@ -191,11 +192,9 @@ impl World {
         if ours.incomplete && ours.record.replicated && others().any(silent) {
             return Err(self.violation(format!("n{node} starts on a part of the files, alone")));
         }
-        // Rule 20: the last writer goes on without the files that were unsent at its takeover, and
-        // a reinstalled node knows of no other copy.
-        let newly = missing & !ledger.lacked[node];
-        let is_reinstalled = ours.record.integrity == Integrity::Foreign && !ours.record.replicated;
-        if ours.record.waits && !ledger.met[node] && newly != 0 && !is_reinstalled {
+        // Rule 20: the last writer goes on without the files that were unsent at its takeover.
+        let newly = missing & !if ours.record.last_owner { ledger.lacked[node] } else { 0 };
+        if ours.record.waits && !ledger.met[node] && newly != 0 {
             return Err(self.violation(format!("n{node} does not wait, and lacks {newly:#b}")));
         }
         self.data.ledger.lacked[node] = missing;

@@ -3,7 +3,7 @@ use super::machine::PendingInput;
 use super::world::{SimEvent, World};
 use latido_core::group_input::GroupInput;
 use latido_core::id::GroupSet;
-use latido_core::mutation::{ProofMutation, on};
+use latido_core::mutation::{Mutation, on};
 use latido_core::proofs::{RecordHistory, WriterRecord};
 
 /// How long a write to the card takes, in µs.
@@ -65,7 +65,7 @@ impl World {
         if machine.process != process {
             return;
         }
-        let stale = if on(ProofMutation::KeepsRecord) { machine.record.groups.0 } else { 0 };
+        let stale = if on(Mutation::KeepsRecord) { machine.record.groups.0 } else { 0 };
         machine.record.groups = GroupSet(record.kept.0 | stale);
         for group in record.withdrawn.iter() {
             self.enqueue(node, PendingInput::Group(group, GroupInput::Withdrawn(record.round)));

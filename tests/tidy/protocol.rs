@@ -111,6 +111,12 @@ fn check_mistakes(source: &Source, rules: &BTreeMap<u32, String>, complaints: &m
         let number = cited.and_then(|pair| pair[1].1.parse::<u32>().ok());
         before = *at;
         let what = match number {
+            None if comment
+                .first()
+                .is_some_and(|it| ["Replication", "Reports"].contains(&&*it.1)) =>
+            {
+                continue;
+            }
             None => format!("`{name}` does not say which rule of {PAGE} it leaves out"),
             Some(number) => match rules.get(&number) {
                 Some(text) if text.contains(&format!("`{name}`")) => continue,

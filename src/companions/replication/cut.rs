@@ -2,7 +2,7 @@
 //!
 //! The standby stages the cut's files, and commits only if the owner then finds the cut intact.
 //! Otherwise it stages the next cut too. src/companions/sync/design.md has the reasoning.
-use latido_core::mutation::{FileMutation, on};
+use latido_core::mutation::{Mutation, on};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -108,7 +108,7 @@ impl Cut {
             is_known &= are_all && !cut.versions.values().any(|it| *it == CutVersion::Unlisted);
             let Some(later) = files.changes().filter(|_| is_known) else { break };
             cut.is_consistent = !later.iter().any(|change| cut.is_disturbed(&inspected, change))
-                || on(FileMutation::CutsOnce);
+                || on(Mutation::CutsOnce);
             if cut.is_consistent || cut.room() == 0 {
                 break;
             }
@@ -166,7 +166,7 @@ impl Cut {
         let version = found.map_or(CutVersion::Absent, |stamp| {
             let bytes = stamp.bytes.unwrap_or(0);
             let fits = bytes <= FROZEN_FILE_MAX && self.frozen_bytes + bytes <= FROZEN_MAX;
-            let freezes = self.load == WriteLoad::Busy && !on(FileMutation::NeverFreezes);
+            let freezes = self.load == WriteLoad::Busy && !on(Mutation::NeverFreezes);
             if !(freezes && fits && files.freeze(path, stamp)) {
                 return CutVersion::Live(stamp);
             }
@@ -210,7 +210,7 @@ impl Cut {
             let is_written = now.is_some() && self.load == WriteLoad::Busy;
             verdict.is_intact &= is_written
                 || matches!(version, CutVersion::Frozen(_))
-                || on(FileMutation::CommitsUnverified);
+                || on(Mutation::CommitsUnverified);
         }
         verdict
     }

@@ -1,5 +1,5 @@
 //! The decision what a standby does with one path when it commits the owner's changes.
-use latido_core::mutation::{FileMutation, on};
+use latido_core::mutation::{Mutation, on};
 
 /// What the owner knows of the version of a file that a standby has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +72,7 @@ pub fn decide(existing: Existing, arriving: Arriving, diverged: bool) -> FileDec
         Existing::Directory => arriving != Arriving::Directory,
         Existing::File(_) => arriving != Arriving::File,
     };
-    let save = save.filter(|_| !on(FileMutation::DeletesUnsaved));
+    let save = save.filter(|_| !on(Mutation::DeletesUnsaved));
     FileDecision { save, delete, install: arriving != Arriving::Nothing }
 }
 

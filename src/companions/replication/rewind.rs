@@ -5,7 +5,7 @@
 //! that all nodes have had (*shared*), and the newest that it has itself sent or received
 //! (*exchanged*). A node whose exchanged generation lacks another's shared one has forgotten it.
 use latido_core::generation::{Generation, Relation};
-use latido_core::mutation::{FileMutation, on};
+use latido_core::mutation::{Mutation, on};
 use latido_core::replica::Replica;
 
 /// What one end of a session remembers.
@@ -41,7 +41,7 @@ impl ReplicaHistory {
             && !self.continues_from(shared)
             && replica.integrity.is_whole()
             && replica.generation.contains(shared)
-            && !on(FileMutation::TrustsImages)
+            && !on(Mutation::TrustsImages)
     }
 
     /// Whether this copy began a new epoch at exactly `shared`. It is then an image that has all

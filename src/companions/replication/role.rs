@@ -1,5 +1,5 @@
 //! The decision whether a node sends or receives a group's files.
-use latido_core::mutation::{FileMutation, on};
+use latido_core::mutation::{Mutation, on};
 use latido_core::replica::Replica;
 
 /// What a node knows of a group. `N` names a node.
@@ -34,9 +34,7 @@ pub enum CopyRole<N> {
 pub fn choose<N: Copy + Eq>(facts: RoleFacts<N>, is_alive: impl Fn(N) -> bool) -> CopyRole<N> {
     match facts.owner.or(facts.better) {
         Some(source) if source == facts.me => CopyRole::Send,
-        _ if !facts.is_stopped && !on(FileMutation::ReceivesUnderService) => {
-            CopyRole::StopReceiving
-        }
+        _ if !facts.is_stopped && !on(Mutation::ReceivesUnderService) => CopyRole::StopReceiving,
         Some(source) if is_alive(source) => CopyRole::Receive(source),
         _ if facts.owner.is_none() && facts.is_better => CopyRole::Send,
         _ => CopyRole::Unchanged,

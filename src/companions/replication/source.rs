@@ -1,5 +1,5 @@
 //! The decision whether the owner's files were replaced on purpose. File times do not show that.
-use latido_core::mutation::{FileMutation, on};
+use latido_core::mutation::{Mutation, on};
 
 /// What the owner finds after one of a group's `paths` was replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,9 +21,9 @@ impl Replacement {
         lacks_files
             && match self {
                 Replacement::Missing => true,
-                Replacement::Empty => !on(FileMutation::TrustsEmptyDirectory),
+                Replacement::Empty => !on(Mutation::TrustsEmptyDirectory),
                 Replacement::OtherDisk => !is_stopped,
-                Replacement::SameDisk => on(FileMutation::DistrustsRestore),
+                Replacement::SameDisk => on(Mutation::DistrustsRestore),
             }
     }
 }

@@ -1,14 +1,14 @@
 //! The pure comparisons of the two copies of a replicated disk: which one gives way in a split
 //! brain, and whether one has gone back in time (rules 21 and 22).
 use crate::io::disk_copies::{CopyState, DiskCopy, Stamp, StampVerdict};
-use crate::mutation::{DiskMutation, on};
+use crate::mutation::{Mutation, on};
 use core::cmp::Ordering;
 
 /// Compares the copies of two owners; the greater one keeps the group.
 pub(crate) fn compare_owners(own: DiskCopy, theirs: DiskCopy) -> Ordering {
     let rank =
         |copy: DiskCopy| (copy.state == CopyState::Ahead, copy.has_client_writes, copy.was_in_use);
-    if on(DiskMutation::TermBeatsWrites) { Ordering::Equal } else { rank(own).cmp(&rank(theirs)) }
+    if on(Mutation::TermBeatsWrites) { Ordering::Equal } else { rank(own).cmp(&rank(theirs)) }
 }
 
 /// Whether a copy gives way to the peer's in a split brain. It never holds for both.
@@ -33,7 +33,7 @@ impl Stamp {
             return false;
         };
         // One stamp may have been in flight when the connection was lost.
-        volume == theirs && later.saturating_sub(count) > 1 && !on(DiskMutation::IgnoresStamps)
+        volume == theirs && later.saturating_sub(count) > 1 && !on(Mutation::IgnoresStamps)
     }
 }
 

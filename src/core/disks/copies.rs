@@ -12,7 +12,7 @@ use crate::io::copies::Parity;
 use crate::io::disk_copies::{
     CopyDoubt, CopyInput, CopyStanding, CopyState, DiskCopy, Stamp, StampVerdict,
 };
-use crate::mutation::{DiskMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::time::{Duration, Instant};
 use crate::wire::appendix::Mark;
 use crate::wire::{NameHash, appendix};
@@ -217,7 +217,7 @@ impl CopyPair {
                 return Some(CopyDoubt::GaveWay);
             }
         }
-        doubt.filter(|_| heard.is_some() || !on(DiskMutation::ForgetsGivingWay))
+        doubt.filter(|_| heard.is_some() || !on(Mutation::ForgetsGivingWay))
     }
 }
 

@@ -7,7 +7,7 @@
 use crate::config::Config;
 use crate::id::{GroupId, GroupSet, NodeId, NodeSet};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
-use crate::mutation::{DiskMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::wire::promises::PromiseSection;
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +19,7 @@ pub enum Assurance {
     Unanswered,
     /// They lack the peer's promise, so it may have written alone.
     MaybeStale,
-    /// They or the peer run a release without promises.
+    /// They run a release without promises.
     Unchecked,
     /// They have the peer's promise.
     Current,
@@ -40,9 +40,9 @@ impl Assurance {
     /// Whether this is enough to write alone.
     pub fn permits(self, write: SoloWrite) -> bool {
         self >= match write {
-            SoloWrite::Continue if on(DiskMutation::WritesUnrecorded) => Assurance::Unanswered,
-            SoloWrite::TakeOver if on(DiskMutation::TakesOverStale) => Assurance::MaybeStale,
-            SoloWrite::ColdStart if on(DiskMutation::StartsStale) => Assurance::MaybeStale,
+            SoloWrite::Continue if on(Mutation::WritesUnrecorded) => Assurance::Unanswered,
+            SoloWrite::TakeOver if on(Mutation::TakesOverStale) => Assurance::MaybeStale,
+            SoloWrite::ColdStart if on(Mutation::StartsStale) => Assurance::MaybeStale,
             SoloWrite::Continue => Assurance::MaybeStale,
             SoloWrite::TakeOver => Assurance::Unchecked,
             SoloWrite::ColdStart => Assurance::Current,

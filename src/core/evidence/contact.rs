@@ -5,7 +5,7 @@ use crate::groups::context::GroupContext;
 use crate::id::{GroupId, NodeId, NodeSet};
 use crate::io::Phase;
 use crate::limits::VOTERS_MAX;
-use crate::mutation::{ProofMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::time::{Duration, Instant};
 
 /// The shortest [`gap`](EvidenceContext::gap). Routers answer too slowly for less.
@@ -17,7 +17,7 @@ impl GroupContext<'_> {
         let (me, incarnation) = (self.config.me, self.local.incarnation());
         let mut all = self.peers.get(node).body().heard.iter();
         let echo = all.find(|it| it.node == me && it.incarnation == incarnation)?;
-        if on(ProofMutation::TrustsQueuedFrames) {
+        if on(Mutation::TrustsQueuedFrames) {
             return Some((self.peers.get(node).heard_at(), Duration::ZERO));
         }
         Some((Instant::from_micros(echo.sequence), Duration::from_micros(echo.age)))

@@ -6,7 +6,7 @@ use crate::io::Phase;
 use crate::io::copies::Parity;
 use crate::io::evidence::CopyEvidence;
 use crate::io::group_input::LanReach;
-use crate::mutation::{ProofMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
@@ -83,7 +83,7 @@ impl GroupEvidence {
         }
         // With a lease or a fence, nobody takes the group from a running owner.
         let is_protected = group.is_up() && !cx.config.rule.presumes_death();
-        let has_gap = now.since(self.reached_at) >= cx.gap() && !on(ProofMutation::IgnoresGaps);
+        let has_gap = now.since(self.reached_at) >= cx.gap() && !on(Mutation::IgnoresGaps);
         if (has_gap && self.is_unbroken() || cx.has_stood_still(self.broken_at)) && !is_protected {
             self.interrupt(now);
         }
@@ -121,7 +121,7 @@ impl GroupEvidence {
 
     pub(super) fn control(&self) -> NetworkControl {
         match (self.control, self.router) {
-            _ if on(ProofMutation::IgnoresRouter) => NetworkControl::Carrier,
+            _ if on(Mutation::IgnoresRouter) => NetworkControl::Carrier,
             (Some(control), _) => control,
             (None, LanReach::Yes | LanReach::No) => NetworkControl::Router,
             (None, _) => NetworkControl::Carrier,
@@ -178,7 +178,7 @@ impl GroupEvidence {
             && cx.disks.is_frozen(id)
             && !heard.is_empty()
             && self.has_lost_lan(cx, id, notes);
-        let is_refused = is_refused && !on(ProofMutation::TrustsAnyPeer) || gives_way;
+        let is_refused = is_refused && !on(Mutation::TrustsAnyPeer) || gives_way;
         let is_fresh = |node| cx.echo(node).is_some_and(|(sent, _)| sent >= self.broken_at);
         let vouches = |node: NodeId| {
             !notes[node.index()].unproven.contains(id) && now.since(self.reached_at) < cx.gap()
@@ -187,7 +187,7 @@ impl GroupEvidence {
             && heard.iter().all(is_fresh)
             && (parity == Some(Parity::Level)
                 || is_up && !is_behind
-                || on(ProofMutation::TrustsAnyPeer));
+                || on(Mutation::TrustsAnyPeer));
         // DRBD's connection is the peer's word too, unless it may have been lost unnoticed.
         let is_connected = cx.disks.connected_since(id).is_some_and(|since| {
             now.since(self.reached_at) < cx.gap()

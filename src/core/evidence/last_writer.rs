@@ -15,7 +15,7 @@ use crate::evidence::{EvidenceContext, EvidenceNotes, GroupEvidence};
 use crate::id::{GroupId, NodeId};
 use crate::io::Phase;
 use crate::io::copies::Parity;
-use crate::mutation::{ProofMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::time::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -72,7 +72,7 @@ impl GroupEvidence {
             state @ (WriterState::Kept | WriterState::Withdrawing) => state,
             _ if cx.disks.is_first_copy(id) && !is_heard => WriterState::Kept,
             _ if !self.is_unbroken() || cx.disks.is_in_sync(cx, id) => WriterState::None,
-            _ if on(ProofMutation::NeverLastWriter) => WriterState::None,
+            _ if on(Mutation::NeverLastWriter) => WriterState::None,
             state => match peers() {
                 Some(PeerEvidence::Impossible) => WriterState::Kept,
                 Some(PeerEvidence::Denied) if state != WriterState::None => state,

@@ -22,7 +22,7 @@ use crate::io::copies::Parity;
 use crate::io::evidence::{CopyEvidence, CopyFaults, RouterDemand, WriterRecord};
 use crate::io::group_input::LanReach;
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
-use crate::mutation::{ProofMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::replicas::Replicas;
 use crate::time::{Duration, Instant};
 use crate::wire::appendix;
@@ -144,10 +144,17 @@ impl EvidenceContext<'_> {
         files.min(self.disks.peer_parity(self, id, node))
     }
 
+    /// Whether the group's files are known never to have been replicated.
+    fn has_only_files(&self, id: GroupId) -> bool {
+        let is_heard = || self.members(id).iter().any(|node| self.is_in_contact(node));
+        self.replicas.replica(id, self.config.me).is_some_and(|own| !own.replicated)
+            && (self.groups.get(id).is_up() || is_heard())
+    }
+
     /// The facts of each of the group's copies.
     fn copies(&self, id: GroupId) -> impl Iterator<Item = ServedCopy> {
         let files = self.replicas.replica(id, self.config.me).map(|own| ServedCopy::Files {
-            is_replicated: own.replicated,
+            may_be_replicated: !self.has_only_files(id),
             serves_unsure: !own.waits,
         });
         let is_up = self.groups.get(id).is_up();
@@ -194,7 +201,7 @@ impl EvidenceTable {
     /// An administrator has chosen this node's copy.
     pub(crate) fn accept(&mut self, id: GroupId, now: Instant) {
         let entry = &mut self.groups[id.index()];
-        if !on(ProofMutation::IgnoresOrder) {
+        if !on(Mutation::IgnoresOrder) {
             entry.begin(now);
             if entry.writer != WriterState::Withdrawing {
                 entry.writer = WriterState::Kept;

@@ -4,7 +4,7 @@ use crate::config::Rule;
 use crate::disks::promises::{Assurance, SoloWrite};
 use crate::io::disk_copies::{CopyDoubt, CopyState};
 use crate::io::evidence::CopyEvidence;
-use crate::mutation::{Mutation, ProofMutation, on};
+use crate::mutation::{Mutation, on};
 
 /// All that decides whether a copy may be served.
 #[derive(Clone, Copy, Debug)]
@@ -22,8 +22,9 @@ pub struct ServeFacts {
 pub enum ServedCopy {
     /// Replicated files.
     Files {
-        /// Another node has, or has had, a complete copy.
-        is_replicated: bool,
+        /// Another node may have a complete copy. A reinstalled node knows of none, so only a
+        /// peer or the running group rules that out.
+        may_be_replicated: bool,
         /// `when_unsure = "serve"`.
         serves_unsure: bool,
     },
@@ -87,7 +88,7 @@ pub fn may_serve(facts: ServeFacts) -> Result<CopyProof, CopyObjection> {
         CopyEvidence::None => Err(CopyObjection::NoProof),
     };
     let (state, doubt, is_writing, assurance) = match facts.copy {
-        ServedCopy::Files { is_replicated: false, .. } => return own.or(Ok(CopyProof::Peer)),
+        ServedCopy::Files { may_be_replicated: false, .. } => return own.or(Ok(CopyProof::Peer)),
         ServedCopy::Files { serves_unsure, .. } if serves_unsure || on(Mutation::NeverWaits) => {
             return own.or(Ok(CopyProof::Person));
         }
@@ -141,7 +142,7 @@ impl RecordHistory {
     /// images, but not long after one node has failed.
     pub fn suggests_image(self) -> bool {
         let is_suspect = !self.is_same_card || self.was_switched_off && !self.was_long_alone;
-        is_suspect && !on(ProofMutation::TrustsAnyRecord)
+        is_suspect && !on(Mutation::TrustsAnyRecord)
     }
 }
 
@@ -153,7 +154,7 @@ mod tests {
 
     #[test]
     fn which_files_may_be_served() {
-        for (evidence, is_replicated, serves_unsure, expected) in [
+        for (evidence, may_be_replicated, serves_unsure, expected) in [
             (PeerAgrees, true, false, Ok(CopyProof::Peer)),
             (SawPeerGo, true, false, Ok(CopyProof::SawPeerGo)),
             (LastWriter, true, true, Ok(CopyProof::LastWriter)),
@@ -163,7 +164,7 @@ mod tests {
             (Nothing, true, true, Ok(CopyProof::Person)),
         ] {
             for rule in [Rule::AssumeDead, Rule::Fencing, Rule::Majority] {
-                let copy = ServedCopy::Files { is_replicated, serves_unsure };
+                let copy = ServedCopy::Files { may_be_replicated, serves_unsure };
                 let facts = ServeFacts { rule, evidence, copy };
                 assert_eq!(may_serve(facts), expected, "{facts:?}");
             }

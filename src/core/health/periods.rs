@@ -11,7 +11,7 @@ use crate::id::{GroupId, NodeId, NodeSet};
 use crate::io::health::{HealthChange, HealthReason, HealthState, PeriodId, ServicePeriod};
 use crate::io::{Event, Phase};
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
-use crate::mutation::{AccountMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::time::{Duration, Instant};
 use crate::wire::appendix;
 use crate::wire::appendix::Mark;
@@ -127,7 +127,7 @@ impl HealthMonitor {
         let covers = |(node, others_hold): &(NodeId, Duration)| {
             let stall = self.periods.stalls[node.index()].filter(|(_, until)| cx.now < *until);
             stall.is_some_and(|(since, _)| since.until(cx.now) >= *others_hold)
-                && !on(AccountMutation::StallIsSplitBrain)
+                && !on(Mutation::StallIsSplitBrain)
         };
         [(cx.config.me, held.theirs), (rival, held.ours)].into_iter().find(covers).map(|it| it.0)
     }

@@ -3,7 +3,7 @@
 //! The replication companion stores a [`Replica`] on disk, updates it with these methods, and
 //! passes it to the core in [`Input::Replica`](crate::io::Input::Replica).
 use crate::io::generation::{Generation, Relation};
-use crate::mutation::{FileMutation, Mutation, on};
+use crate::mutation::{Mutation, on};
 use core::cmp::Ordering;
 use serde::{Deserialize, Serialize};
 
@@ -147,7 +147,7 @@ impl Replica {
             && self.order(other).is_none()
             && ours.writes_beyond(theirs)
                 > theirs.writes_beyond(ours).saturating_add(1).saturating_mul(2)
-            && !on(FileMutation::IgnoresWeight)
+            && !on(Mutation::IgnoresWeight)
     }
 
     /// Compares the copies; greater is better. Returns `None` if their histories cannot be ordered.

@@ -17,7 +17,7 @@ use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::local::LocalNode;
 use crate::local::startup_wait::{StartupExtension, StartupRecord};
 use crate::memory::wishes::Wishes;
-use crate::mutation::{Mutation, PlacementMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::peers::presence::PeerPresence;
 use crate::placement::PlacementTable;
 use crate::placement::failures::{Damping, FailureRecord};
@@ -120,7 +120,7 @@ pub(crate) fn read_startup(bytes: &[u8]) -> (StartupRecord, StartupExtension, Op
     (record, extension, postcard::from_bytes(rest).unwrap_or_default())
 }
 
-/// A group's failures and wish. These entries end the memory; earlier releases ignore them.
+/// A group's failures and wish. These entries end the memory, and stored data may lack them.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct KeptPlacement {
     name: NameHash,
@@ -205,7 +205,7 @@ impl MemoryWriter<'_> {
             groups: self.config.group_ids().zip(self.config.names()).map(remembered).collect(),
         };
         let len = postcard::to_slice(&memory, out).ok()?.len();
-        // Earlier versions ignore the following fields.
+        // Stored data may end here.
         let len = len + postcard::to_slice(&self.wishes(), out.get_mut(len..)?).ok()?.len();
         let starting = self.config.group_ids().zip(self.config.names());
         let starting = starting.filter(|(id, _)| self.groups.get(*id).phase() == Phase::Starting);
@@ -316,14 +316,14 @@ impl MemoryReader<'_> {
         }
     }
 
-    /// Restores failures and wishes. An earlier release has left only its flags.
+    /// Restores failures and wishes. Stored data may have only the flags.
     fn recall_placements(&mut self, bytes: &[u8], memory: &Memory) {
         let (me, kept) = (self.config.me, placements_in(bytes).unwrap_or_default());
         for (id, name) in self.config.group_ids().zip(self.config.names()) {
             if let Some(old) = entries(kept).find(|old| old.name == name) {
                 self.placement.restore_wish(id, old.wish);
                 if old.contents == contents_digest(self.config, id)
-                    && !on(PlacementMutation::ForgetsFailures)
+                    && !on(Mutation::ForgetsFailures)
                 {
                     self.placement.restore_failures(id, (old.failure, old.damping));
                 }

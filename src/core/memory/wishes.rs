@@ -15,7 +15,7 @@ pub struct Wishes {
     pub standby: bool,
     /// The groups for which an order was given.
     groups: Vec<(NameHash, StoredOrders), GROUPS_MAX>,
-    /// The targets of switchovers. They follow the rest, where earlier releases ignore them.
+    /// The targets of switchovers. They follow the rest, and stored data may lack them.
     #[serde(skip)]
     targets: Vec<(NameHash, GroupWish), GROUPS_MAX>,
 }
@@ -23,7 +23,7 @@ pub struct Wishes {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct StoredOrders {
     stops: StopCounter,
-    /// The last switchover went to another node. That is all that earlier releases know of it.
+    /// The last switchover went to another node. Stored data may have no more than this.
     declined: bool,
 }
 

@@ -4,7 +4,7 @@ use crate::io::Phase;
 use crate::io::handicap::{Handicap, Handicaps};
 use crate::io::observations::Observation;
 use crate::io::tracking::Tracking;
-use crate::mutation::{PlacementMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::placement::ranking::Ranking;
 use crate::placement::{PlacementContext, PlacementTable};
 use crate::replicas::comparison::PlacementFacts;
@@ -33,7 +33,7 @@ impl PlacementTable {
             .with(Handicap::NotServing, self.is_stuck(cx, id) || is_dark)
             .with(Handicap::Isolated, is_isolated)
             .with(Handicap::TrackedCheck, tracking == Tracking::Failing)
-            .with(Handicap::TrackedCheck, has_warning && on(PlacementMutation::WarningIsFault))
+            .with(Handicap::TrackedCheck, has_warning && on(Mutation::WarningIsFault))
             .with(Handicap::Restarting, is_failing)
             .with(Handicap::Condition, placement.unsuited.get())
             .with(Handicap::Warning, has_warning)
@@ -92,7 +92,7 @@ impl PlacementTable {
             let not_wished = placement.wish.target.is_some_and(|target| target != node);
             let not_ordered =
                 is_ordered && self.ordered_targets(cx, id).all(|target| target != node);
-            let is_vetoed = not_wished && on(PlacementMutation::WishIsVeto) && !is_ordered;
+            let is_vetoed = not_wished && on(Mutation::WishIsVeto) && !is_ordered;
             own(node)
                 .with(Handicap::OldData, owner != Some(node) && cx.replicas.is_barred(id, node))
                 .with(Handicap::NotOrdered, not_ordered || is_vetoed)

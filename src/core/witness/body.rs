@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 
 /// A validated body.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Reader<'a> {
+pub(super) struct BodyReader<'a> {
     pub(super) flags: NodeFlags,
     pub(super) voters: u32,
     pub(super) predecessor: Option<Incarnation>,
@@ -37,9 +37,9 @@ impl<T> Clone for List<'_, T> {
 
 impl<T> Copy for List<'_, T> {}
 
-impl<'a> Reader<'a> {
+impl<'a> BodyReader<'a> {
     /// Returns `None` if `bytes` is not a valid body of this protocol version.
-    pub(super) fn new(bytes: &'a [u8]) -> Option<Reader<'a>> {
+    pub(super) fn new(bytes: &'a [u8]) -> Option<BodyReader<'a>> {
         let (_count, bytes) = take::<u16>(bytes)?;
         let (flags, bytes) = take(bytes)?;
         let (_digest, bytes) = take::<NameHash>(bytes)?;
@@ -52,7 +52,7 @@ impl<'a> Reader<'a> {
         let (groups, bytes) = List::split(bytes, GROUPS_MAX)?;
         let (_grants, trailer) = List::<GrantPart>::split(bytes, GROUPS_MAX)?;
         let voters = voters.0;
-        Some(Reader { flags, voters, predecessor, longest, witnesses, heard, groups, trailer })
+        Some(BodyReader { flags, voters, predecessor, longest, witnesses, heard, groups, trailer })
     }
 }
 
@@ -169,7 +169,7 @@ mod tests {
         fn reader_decodes_an_encoded_body(body in any_body()) {
             let mut out = [0; 4096];
             let len = body.encode(&mut out).unwrap();
-            let read = Reader::new(&out[..len]).unwrap();
+            let read = BodyReader::new(&out[..len]).unwrap();
             prop_assert_eq!((read.flags, read.voters), (body.flags, body.voters));
             prop_assert_eq!(read.predecessor, body.predecessor);
             prop_assert_eq!(read.longest, body.longest);
@@ -177,13 +177,13 @@ mod tests {
             prop_assert!(read.heard.iter().eq(body.heard.iter().copied()));
             prop_assert!(read.groups.iter().eq(body.groups.iter().copied()));
             for short in 0..len {
-                prop_assert!(Reader::new(&out[..short]).is_none());
+                prop_assert!(BodyReader::new(&out[..short]).is_none());
             }
         }
 
         #[test]
         fn agrees_with_body_decode(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
-            prop_assert_eq!(Reader::new(&bytes).is_some(), Body::decode(&bytes).is_ok());
+            prop_assert_eq!(BodyReader::new(&bytes).is_some(), Body::decode(&bytes).is_ok());
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The health report that a microcontroller witness appends to the body of its frames.
 //!
-//! Decoders ignore any bytes after a body, so older nodes still accept these frames.
+//! Decoders ignore any bytes after a body, which is where this section is.
 use core::fmt;
 use serde::{Deserialize, Serialize};
 

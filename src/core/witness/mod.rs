@@ -58,7 +58,7 @@ use crate::seal;
 use crate::time::Instant;
 use crate::wire::promises::PromiseSection;
 use crate::wire::{FrameBuf, Header, NameHash};
-use body::Reader;
+use body::BodyReader;
 use chacha20poly1305::XChaCha20Poly1305;
 use health::Health;
 use heapless::{Deque, Vec};
@@ -453,7 +453,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
             }
             return;
         };
-        let Some(body) = Reader::new(text) else {
+        let Some(body) = BodyReader::new(text) else {
             self.counters.malformed += 1;
             return;
         };

@@ -1,7 +1,7 @@
 //! A witness's memory of which copies of replicated disks are current (rule 19).
 use super::table::Table;
 use crate::id::{GroupId, NodeId, NodeSet};
-use crate::mutation::{DiskMutation, on};
+use crate::mutation::{Mutation, on};
 use crate::wire::promises::PromiseSection;
 
 impl Table {
@@ -21,7 +21,7 @@ impl Table {
                     // there.
                     false => !promises,
                 };
-                if applies && (promises || !on(DiskMutation::IgnoresWithdrawal)) {
+                if applies && (promises || !on(Mutation::IgnoresWithdrawal)) {
                     voter.promises.set(id, promises);
                 }
             }
@@ -38,11 +38,8 @@ impl Table {
     /// Writes the section for the nodes with this voter list, and returns its length.
     pub(super) fn write_promises(&self, list: u32, out: &mut [u8]) -> usize {
         let entries = GroupId::all().zip(&self.groups).map(|(id, group)| {
-            let mut nodes = if on(DiskMutation::VouchesForUnheard) {
-                NodeSet::first(2)
-            } else {
-                NodeSet::EMPTY
-            };
+            let mut nodes =
+                if on(Mutation::VouchesForUnheard) { NodeSet::first(2) } else { NodeSet::EMPTY };
             for voter in self.voters.iter().filter(|voter| voter.address.voters == list) {
                 nodes.set(voter.node, voter.promises.contains(id));
             }

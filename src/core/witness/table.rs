@@ -1,5 +1,5 @@
 //! A witness's state for one cluster, and the rules by which it gives its vote.
-use super::body::Reader;
+use super::body::BodyReader;
 use super::{Ciphers, Note, WitnessEvent, WitnessEvents};
 use crate::config::Config;
 use crate::id::{GroupSet, Incarnation, NodeId, Term};
@@ -194,7 +194,7 @@ impl Table {
         &mut self,
         context: &FrameContext,
         header: &Header,
-        body: &Reader<'_>,
+        body: &BodyReader<'_>,
         me: NodeId,
         events: &mut WitnessEvents,
     ) -> FrameVerdict {
@@ -270,7 +270,7 @@ impl Table {
         &mut self,
         context: &FrameContext,
         header: &Header,
-        body: &Reader<'_>,
+        body: &BodyReader<'_>,
         address: Address,
         echo: WitnessEcho,
         events: &mut WitnessEvents,
@@ -345,7 +345,7 @@ impl Table {
         &mut self,
         now: Instant,
         header: &Header,
-        body: &Reader<'_>,
+        body: &BodyReader<'_>,
         before: Incarnation,
         events: &mut WitnessEvents,
     ) {
@@ -370,7 +370,7 @@ impl Table {
         &mut self,
         context: &FrameContext,
         header: &Header,
-        body: &Reader<'_>,
+        body: &BodyReader<'_>,
         events: &mut WitnessEvents,
     ) {
         self.longest = self.longest.max(Duration::from_millis(u64::from(body.longest)));
@@ -540,7 +540,7 @@ impl Table {
     pub(super) fn is_namesake(
         &self,
         header: &Header,
-        body: &Reader<'_>,
+        body: &BodyReader<'_>,
         now: Instant,
         started: Instant,
     ) -> bool {
@@ -616,7 +616,7 @@ impl Voter {
         &mut self,
         context: &FrameContext,
         header: &Header,
-        body: &Reader<'_>,
+        body: &BodyReader<'_>,
         address: Address,
         echoed: u64,
     ) {
@@ -641,12 +641,12 @@ impl Voter {
 
 /// The maximum age of a frame's echo. It is the longest lease that the frame claims. Without a
 /// claim it is the longest known lease, but at least [`MIN_TIMEOUT`].
-fn max_echo_age(body: &Reader<'_>, longest: Duration) -> Duration {
+fn max_echo_age(body: &BodyReader<'_>, longest: Duration) -> Duration {
     let lease = |part: GroupPart| part.claim.map(|claim| Duration::from_micros(claim.lease));
     body.groups.iter().filter_map(lease).max().unwrap_or(MIN_TIMEOUT.max(longest))
 }
 
 /// The voter number of the witness `name` in the sender's list.
-pub(super) fn voter_number(name: NameHash, body: &Reader<'_>) -> Option<NodeId> {
+pub(super) fn voter_number(name: NameHash, body: &BodyReader<'_>) -> Option<NodeId> {
     Config::witness(body.witnesses.iter().position(|listed| listed == name)?)
 }

@@ -5,10 +5,7 @@
 //! the first seed, `LATIDO_SIM_SEEDS` runs that many seeds per mutation and counts the detections,
 //! and `LATIDO_SIM_MUTATION` selects one mutation.
 use latido_core::Rule;
-use latido_core::mutation::{
-    AccountMutation, AnyMutation, DiskMutation, FileMutation, Mutation, PlacementMutation,
-    ProofMutation, choose,
-};
+use latido_core::mutation::{Mutation, choose};
 use latido_sim::machine::ScriptBehaviour;
 use latido_sim::site::{SiteBounds, SiteData, SiteLayout, search};
 use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, order_swarm, swarm};
@@ -25,69 +22,67 @@ fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().expect("a number"))
 }
 
-fn all() -> impl Iterator<Item = AnyMutation> {
-    Mutation::ALL
-        .into_iter()
-        .chain(Mutation::OF_FILES)
-        .chain(Mutation::OF_TRACKING)
-        .chain(Mutation::OF_SEATS)
-        .map(AnyMutation::from)
-        .chain(FileMutation::ALL.map(AnyMutation::from))
-        .chain(DiskMutation::ALL.map(AnyMutation::from))
-        .chain(ProofMutation::ALL.map(AnyMutation::from))
-        .chain(PlacementMutation::ALL.map(AnyMutation::from))
-        .chain(AccountMutation::ALL.map(AnyMutation::from))
+fn all() -> impl Iterator<Item = Mutation> {
+    Mutation::ALL.iter().copied()
 }
 
-fn name(mutation: AnyMutation) -> String {
-    match mutation {
-        AnyMutation::Safety(mutation) => format!("{mutation:?}"),
-        AnyMutation::Account(mutation) => format!("{mutation:?}"),
-        AnyMutation::Proof(mutation) => format!("{mutation:?}"),
-        AnyMutation::Disk(mutation) => format!("{mutation:?}"),
-        AnyMutation::File(mutation) => format!("{mutation:?}"),
-        AnyMutation::Placement(mutation) => format!("{mutation:?}"),
-    }
+fn name(mutation: Mutation) -> String {
+    format!("{mutation:?}")
 }
 
 /// The swarm or scenario that exposes a mutation.
-fn play(mutation: AnyMutation) -> Play {
-    let mutation = match mutation {
-        AnyMutation::Safety(mutation) => mutation,
-        AnyMutation::Account(AccountMutation::ForgetsBlackouts) => return account::<1>,
-        AnyMutation::Account(AccountMutation::IgnoresPeers) => return account::<2>,
-        AnyMutation::Account(AccountMutation::BlamesSwitchovers) => return account::<3>,
-        AnyMutation::Account(AccountMutation::StallIsSplitBrain) => return account::<4>,
-        AnyMutation::Account(AccountMutation::UnknownIsGood) => return account::<5>,
-        AnyMutation::Proof(_) => return site,
-        AnyMutation::Disk(_) => return latido_sim::disk_swarm::run,
-        AnyMutation::Placement(_) => return order_swarm::run,
-        AnyMutation::File(FileMutation::ReceivesUnderService) => {
-            return crate::replication::outlive_daemon;
-        }
-        AnyMutation::File(FileMutation::DeletesUnsaved) => {
-            return data_swarm::run;
-        }
-        AnyMutation::File(FileMutation::DistrustsRestore | FileMutation::TrustsEmptyDirectory) => {
-            return crate::replication::replace;
-        }
-        AnyMutation::File(FileMutation::IgnoresWeight) => return crate::replication::diverge,
-        AnyMutation::File(FileMutation::TrustsImages) => return data_swarm::run_images,
-        AnyMutation::File(_) => return latido_sim::cut_swarm::run,
-    };
+fn play(mutation: Mutation) -> Play {
+    use Mutation as M;
     match mutation {
-        Mutation::KeepsProof | Mutation::LateFence | Mutation::OldProofs => harsh::run_fencing,
-        Mutation::WitnessTwice => counted_twice,
-        Mutation::PetsToTheEnd => harsh::run_watchdog,
-        Mutation::StartsBesideWhatHangs => harsh::run_relays,
-        Mutation::IgnoresHeirs => swarm::run,
-        Mutation::FailedTakesBack => order_swarm::run,
-        Mutation::IgnoresOtherNames | Mutation::OwnTimesOnly => swarm::run_files,
-        Mutation::ForgetsLeases => forgotten_leases,
-        Mutation::StartsBesideWhatIsHeard => heard_to_be_there,
-        _ if Mutation::OF_FILES.contains(&mutation) => data_swarm::run,
-        _ if Mutation::OF_TRACKING.contains(&mutation) => crate::tracking::play,
-        _ if Mutation::OF_SEATS.contains(&mutation) => {
+        M::ForgetsBlackouts => account::<1>,
+        M::IgnoresPeers => account::<2>,
+        M::BlamesSwitchovers => account::<3>,
+        M::StallIsSplitBrain => account::<4>,
+        M::UnknownIsGood => account::<5>,
+        M::TrustsAnyPeer
+        | M::TrustsQueuedFrames
+        | M::IgnoresGaps
+        | M::IgnoresRouter
+        | M::NeverLastWriter
+        | M::KeepsRecord
+        | M::TrustsAnyRecord
+        | M::IgnoresOrder => site,
+        M::WritesUnrecorded
+        | M::TakesOverStale
+        | M::StartsStale
+        | M::IgnoresWithdrawal
+        | M::VouchesForUnheard
+        | M::TermBeatsWrites
+        | M::ForgetsGivingWay
+        | M::IgnoresStamps => latido_sim::disk_swarm::run,
+        M::WishIsVeto | M::ForgetsFailures | M::WarningIsFault | M::FailedTakesBack => {
+            order_swarm::run
+        }
+        M::ReceivesUnderService => crate::replication::outlive_daemon,
+        M::DistrustsRestore | M::TrustsEmptyDirectory => crate::replication::replace,
+        M::IgnoresWeight => crate::replication::diverge,
+        M::TrustsImages => data_swarm::run_images,
+        M::CutsOnce | M::CommitsUnverified | M::NeverFreezes => latido_sim::cut_swarm::run,
+        M::StartsOnOlderFiles
+        | M::StaysOnOlderFiles
+        | M::TermBeatsFiles
+        | M::IgnoresIntegrity
+        | M::ServesPartOfTheFiles
+        | M::TrustsNewChains
+        | M::ForgetsLastOwner
+        | M::NeverWaits
+        | M::HandsOverUncopied
+        | M::DeletesUnsaved => data_swarm::run,
+        M::KeepsProof | M::LateFence | M::OldProofs => harsh::run_fencing,
+        M::WitnessTwice => counted_twice,
+        M::PetsToTheEnd => harsh::run_watchdog,
+        M::StartsBesideWhatHangs => harsh::run_relays,
+        M::IgnoresHeirs => swarm::run,
+        M::IgnoresOtherNames | M::OwnTimesOnly => swarm::run_files,
+        M::ForgetsLeases => forgotten_leases,
+        M::StartsBesideWhatIsHeard => heard_to_be_there,
+        M::StartsUnchecked | M::StaysWhereForbidden => crate::tracking::play,
+        M::OutlivesSeat | M::SkipsSeatWait => {
             |seed| latido_sim::seats::run(seed).map(|_| swarm::Summary::default())
         }
         _ => harsh::run,
@@ -200,7 +195,7 @@ fn heard_to_be_there(seed: u64) -> Result<swarm::Summary, Violation> {
 }
 
 /// Runs one mutation. Returns whether it was caught.
-fn bites(mutation: AnyMutation) -> bool {
+fn bites(mutation: Mutation) -> bool {
     let first = variable("LATIDO_SIM_SEED").unwrap_or(1);
     let all = variable("LATIDO_SIM_SEEDS");
     let play = play(mutation);
@@ -209,7 +204,7 @@ fn bites(mutation: AnyMutation) -> bool {
     while played < all.unwrap_or(BOUND) && (all.is_some() || found.is_empty()) {
         choose(Some(mutation));
         let caught = play(first + played).err();
-        choose(None::<AnyMutation>);
+        choose(None);
         // Ignore panics, which may come from the simulator itself.
         let caught = caught.filter(|violation| !violation.what.starts_with("panicked"));
         found.extend(caught.map(|violation| (first + played, violation.what)));

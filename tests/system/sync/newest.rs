@@ -265,6 +265,28 @@ fn a_reinstalled_node_does_not_become_the_source() {
 }
 
 #[test]
+fn a_reinstalled_node_that_starts_alone_waits() {
+    let files = with_photos("auto");
+    files.blackout();
+    files.reinstall("pi");
+    files.boot("pi");
+    files.has_problem("pi", "laptop may have newer files");
+    assert!(!files.run("pi", &["ip", "address"]).contains(super::scene::ADDRESS));
+    files.boot("laptop");
+    files.scene.settled("ftp", "laptop");
+}
+
+#[test]
+fn the_owners_deletion_of_its_last_file_leaves_no_conflict_copy() {
+    let files = Files::pair("manual");
+    files.sh("pi", "rm -r ftp/incoming");
+    let is_gone = || !files.disk("laptop", "incoming").exists();
+    latido_testing::wait_until("the deletion", is_gone);
+    files.settled("pi");
+    assert_eq!(files.kept("laptop"), []);
+}
+
+#[test]
 fn a_standby_that_was_filled_by_hand_needs_no_conflict_copies() {
     let files = Files::strangers_with("manual", "kept_mib = 2\n");
     for node in NODES {
