@@ -30,6 +30,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
+        # The stages marked `f` in tests/stages, but for `debian-13` and `cross`.
         stage: >-
           ${{ fromJSON((inputs.all || github.event_name == 'schedule')
           && '["format", "lint", "dependencies", "docs", "book", "compilers", "core-arm", "release",
@@ -49,7 +50,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
       - uses: actions/checkout@v6
         with:
-          # The upgrade tests build the earlier releases.
+          # The upgrade tests build the release in tests/releases.
           fetch-depth: 0
       - run: git config --global safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run ${{ matrix.stage != 'merge-check' && format('--all {0}', matrix.stage) || '' }}

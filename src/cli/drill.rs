@@ -292,7 +292,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_report_names_what_failed_and_its_cure() {
+    fn the_report_names_what_failed_and_its_fix() {
         let done: DrillResults = vec![
             ("links", DrillOutcome::Passed("eth0 works".into())),
             ("fence", DrillOutcome::failed("no answer", "fix it")),

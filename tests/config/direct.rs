@@ -32,7 +32,6 @@ fn the_nodes_files_may_differ_in_it() {
     let link = "udp = \"broadcast\"\ninterface = \"eth1\"";
     let (with_it, without) = (with(&format!("{link}\ndirect = true")), with(link));
     let (with_it, without) = (good(&with_it), good(&without));
-    // Earlier releases do not know this key.
     assert_eq!(with_it.digest(), without.digest());
     assert_eq!(with_it.outline().text, without.outline().text);
     assert!(differences(with_it, without).is_empty());

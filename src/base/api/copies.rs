@@ -86,7 +86,7 @@ pub(super) fn why_not_started(group: &GroupReport, report: &Report) -> Option<Me
         _ if !group.candidates.is_empty() => return None,
         Some(node) => msg!(copies_better_elsewhere, name, node, me),
         None if away.is_empty() => return None,
-        None if own.is_whole() => msg!(copies_unsure_waits, name, away, me),
+        None if own.is_whole() || !own.replicated => msg!(copies_unsure_waits, name, away, me),
         None => msg!(copies_incomplete_waits, name, me, away),
     })
 }

@@ -25,11 +25,14 @@ pub fn own() -> [u8; 3] {
 /// The major, minor and patch numbers of each peer that has sent them.
 pub type PeerVersions = [Option<[u8; 3]>; VOTERS_MAX];
 
-/// The versions in the peers' frames. Never allocates.
+/// The version in a peer's frames. Never allocates.
+pub fn of_peer(cluster: &Cluster, node: NodeId) -> Option<[u8; 3]> {
+    cluster.shared_by(node, SharedTopic::Version)?.first_chunk().copied()
+}
+
+/// The same for all peers.
 pub fn of_peers(cluster: &Cluster) -> PeerVersions {
-    std::array::from_fn(|index| {
-        cluster.shared_by(NodeId::new(index)?, SharedTopic::Version)?.first_chunk().copied()
-    })
+    std::array::from_fn(|index| of_peer(cluster, NodeId::new(index)?))
 }
 
 /// A peer's version in reports, if it differs from this program's.

@@ -424,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn rendered_with_place_line_caret_and_cure() {
+    fn rendered_with_place_line_caret_and_fix() {
         let (mut report, file) = report();
         report.error(At::span(file, 17, 20), "no such time", "write `2`");
         let text = report.finish().remove(0).render(false);

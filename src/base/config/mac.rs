@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_none_is_refused_with_the_cure() {
+    fn what_is_none_is_refused_with_the_fix() {
         for (text, fix) in [
             ("", "six bytes"),
             ("52:54:00:12:34", "six bytes"),

@@ -210,7 +210,7 @@ impl<D: Driver> Armed<D> {
         let quirk = DriverQuirk::of(&support.identity);
         let mut remarks = Vec::new();
         let asked = wanted.seconds();
-        // Set the timeout again if an earlier version left it too high for this driver.
+        // Set the timeout again if it was left too high for this driver.
         let runs = runs && driver.timeout().is_ok_and(|seconds| seconds <= quirk.longest);
         if support.options & SETTIMEOUT == 0 {
             remarks.push(msg!(watchdog_timeout_fixed));

@@ -37,7 +37,7 @@ fn evaluate(report: &Report) -> (PluginState, String) {
     let blocked = !report.blocking.is_empty() || !report.rivals.is_empty();
     let state = if blocked || health().any(|it| it.is_alarming()) {
         PluginState::Critical
-    } else if health().any(|it| it.state == HealthState::Unknown || it.is_unsaid()) {
+    } else if health().any(|it| it.state == HealthState::Unknown) {
         PluginState::Unknown
     } else if !texts.is_empty() || health().any(|it| it.is_outage()) {
         PluginState::Warning

@@ -224,7 +224,7 @@ fn group_lines(group: &GroupReport, report: &Report, language: Language) -> Stri
     let render = |message: Message| message.render(language);
     let GroupReport { name, health, term, pinned, .. } = group;
     // Show "running" only if clients are served.
-    let is_unserved = !health.is_unsaid() && health.state != HealthState::Serving;
+    let is_unserved = health.state != HealthState::Serving;
     let state = if is_unserved && group.state == Phase::Running {
         health.state.as_str()
     } else {
@@ -239,9 +239,7 @@ fn group_lines(group: &GroupReport, report: &Report, language: Language) -> Stri
     );
     let names: Vec<&str> = group.resources.iter().map(|resource| resource.name.as_str()).collect();
     text.push_str(&wrapped("  ", "  ", &names.join(", ")));
-    if !health.is_unsaid() {
-        text.push_str(&wrapped("  ", "    ", &render(health_line(health, report))));
-    }
+    text.push_str(&wrapped("  ", "    ", &render(health_line(health, report))));
     text.extend(placement::explanations(group).map(|why| wrapped("  ", "    ", &render(why))));
     text.extend(group.trial_lines().map(|line| wrapped("  ", "    ", &render(line))));
     for warning in &health.warnings {

@@ -1,5 +1,4 @@
-//! Users that the static binary cannot look up by itself, and an upgrade that finds programs
-//! writable by non-root users.
+//! Users that the static binary cannot look up by itself.
 use super::{ADDRESS, install, pair};
 
 /// A user, and a second group of that user, that only libnss-systemd knows (nss-systemd(8)).
@@ -22,16 +21,4 @@ fn a_user_that_is_not_in_etc_passwd_is_found() {
     pi.until("serving", || pi.has(ADDRESS));
     let ids = pi.does("ps -o uid=,supgid= -p $(pgrep -xf '/bin/sleep 4711') | xargs");
     assert_eq!(ids, "5001 5001,5002\n");
-}
-
-#[test]
-fn an_upgrade_names_the_scripts_that_the_new_version_will_refuse() {
-    let [pi, _laptop] = pair();
-    install(&pi);
-    pi.does("cp /etc/site/latido.toml /etc/site/keys /etc/latido/");
-    assert!(!install(&pi).contains("permissions"));
-    pi.does("chown daemon /etc/site/web");
-    let said = install(&pi);
-    let named = said.contains("chown -h root /etc/site/web");
-    assert!(named && said.contains("before you restart"), "{said}");
 }

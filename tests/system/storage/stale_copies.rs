@@ -108,14 +108,3 @@ fn a_file_system_whose_writes_cannot_be_made_to_fail_is_a_problem() {
 fn random_failures_lose_no_commit() {
     Database::start("latido").fail_at_random();
 }
-
-#[test]
-#[ignore = "needs the program of release 0.2.0 in LATIDO_PREVIOUS"]
-fn a_witness_of_an_earlier_release_is_named_and_takeovers_still_work() {
-    let program = std::env::var("LATIDO_PREVIOUS").expect("LATIDO_PREVIOUS");
-    let mut database = Database::start(&crate::world::uml::quoted(&program));
-    let owner = database.healthy();
-    database.has_problem(owner, "third runs a release that does not record");
-    database.site.cut_power(owner);
-    assert_eq!(database.writer(), 1 - owner);
-}

@@ -193,7 +193,7 @@ impl OrderedGroup {
         let unserved = msg!(order_unserved, name, node, why = now.messages.get(&health.why));
         if health.state == HealthState::Failing {
             return GroupOutcome::Waiting(unserved);
-        } else if !health.is_unsaid() && health.state != HealthState::Serving {
+        } else if health.state != HealthState::Serving {
             return GroupOutcome::UnderWay(unserved);
         }
         if group.ports.awaited {

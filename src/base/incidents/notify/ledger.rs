@@ -8,7 +8,7 @@ use super::outage::OUTAGE;
 use super::snapshot::StatusView;
 use super::{ChannelReport, NotifiedReport};
 use latido_api::history::Record;
-use latido_core::mutation::{AccountMutation, on};
+use latido_core::mutation::{Mutation, on};
 use latido_messages::Message;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -301,7 +301,7 @@ impl IncidentLog {
         now: f64,
     ) -> bool {
         let mut changed = false;
-        for report in reports.iter().filter(|_| !on(AccountMutation::IgnoresPeers)) {
+        for report in reports.iter().filter(|_| !on(Mutation::IgnoresPeers)) {
             for notified in &report.notified {
                 let known = Notified {
                     events: notified.events.clone(),

@@ -3,7 +3,7 @@ use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, Incident
 use super::ledger::IncidentLog;
 use latido_api::problems::{NodeProblem, ProblemKind, ProblemNotice, ProblemState, of_node};
 use latido_api::report::Report;
-use latido_core::mutation::{AccountMutation, on};
+use latido_core::mutation::{Mutation, on};
 use latido_messages::{Message, msg};
 
 /// The beginnings of the names of some kinds. Real conditions have no spaces in their names.
@@ -133,7 +133,7 @@ impl IncidentLog {
             // Keeping one open that nobody has heard of would turn a brief fault into an alarm.
             let may_last = !incident.notified.is_empty()
                 && unknown.iter().any(is_it)
-                && !on(AccountMutation::UnknownIsGood);
+                && !on(Mutation::UnknownIsGood);
             if !may_last && bad.iter().all(|it| name(it) != known) {
                 (incident.ended, changed) = (Some(now.max(incident.began + 1e-3)), true);
             }

@@ -85,7 +85,5 @@ status-previous-program = a failed upgrade went back to { $path }, but a restart
     packaged program again: install a package that works, then run `latido upgrade`
 status-restart-pending = restart pending: { $path } was replaced after the daemon started; run
     `latido upgrade`
-status-other-version = { $node } runs { $version ->
-        [older] an older version
-       *[other] version { $version }
-    }: `latido upgrade` gives all nodes the same one
+status-other-version = { $node } runs version { $version }: `latido upgrade` gives all nodes the same
+    one

@@ -117,7 +117,5 @@ status-previous-program = una actualización fallida volvió a { $path }, pero u
     upgrade`
 status-restart-pending = reinicio pendiente: { $path } se sustituyó después de arrancar el demonio;
     ejecute `latido upgrade`
-status-other-version = { $node } ejecuta { $version ->
-        [older] una versión anterior
-       *[other] la versión { $version }
-    }: `latido upgrade` pone la misma en todos los nodos
+status-other-version = { $node } ejecuta la versión { $version }: `latido upgrade` pone la misma en
+    todos los nodos

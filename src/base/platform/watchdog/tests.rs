@@ -124,7 +124,7 @@ fn driver_quirks_override_the_reported_timeout() {
         let actual = (info.said.as_secs(), info.timeout.as_secs());
         assert_eq!(actual, (reported, counted), "{identity}");
         assert_eq!(info.remarks.is_empty(), reported == asked && reported == counted, "{info:?}");
-        // A watchdog that an earlier version left with too long a timeout.
+        // A watchdog that was left with too long a timeout.
         *mock.present.lock().expect("present") = u32::try_from(asked).expect("short");
         let armed = Armed::take_over(mock.clone(), None, &wanted(asked, None));
         drop(armed.unwrap_or_else(|_| panic!("armed")));

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn the_cure_for_another_list_of_nodes_is_a_new_start() {
+    fn the_fix_for_another_list_of_nodes_is_a_new_start() {
         let nodes = ("nodes", "nodes", Some("alfa, beta"), Some("alfa, beta.lan"));
         let prefer = ("group", "prefer of group web", Some("alfa"), Some("beta.lan"));
         for problem in said(&[nodes, prefer]) {

@@ -1,7 +1,7 @@
 //! The state that the engine's parts share, with the rules for reading and changing it.
 //!
 //! [`facts::Facts`] holds the handles to all of it. What the kinds of resource need too is in the
-//! crate `latido-state`.
+//! crate `latido-driver`.
 pub(crate) mod checks;
 pub(crate) mod companion_reports;
 pub(crate) mod config_differences;

@@ -88,14 +88,15 @@ fn a_released_pair_with_files_and_a_witness_is_upgraded_by_one_command() {
         "latido upgrade --program /usr/lib/latido/previous/latido --without pi --without nas",
     );
     assert_all_run(&[laptop], "/opt/old");
-    // Until the next release is numbered, both programs have one version.
-    let version = |node: &Machine| node.does("latido --version");
-    if version(laptop) == version(pi) {
-        assert!([laptop, pi].iter().all(|node| !node.does("latido status").contains("version")));
-    } else {
-        let named = "laptop runs version 0.";
-        pi.until(named, || pi.does("latido status").contains(named));
-    }
+    let named = "laptop runs version 0.4.0";
+    pi.until(named, || pi.does("latido status").contains(named));
+
+    laptop.succeeds("/opt/new/latido upgrade --program /opt/old");
+    assert_all_run(&[laptop, pi, nas], "/opt/old");
+    site.until_all_is_well();
+    site.upload(0, "third");
+    assert_eq!(site.servers_since(begun), ["laptop"]);
+    assert_eq!(pi.does("cat /srv/files/*"), "firstsecondthird");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use super::{
 use crate::health::is_planned;
 use crate::history::outages::{NamedOutage, UNRECORDED, name_after, name_before};
 use crate::history::{Outage, Record, Span};
-use latido_core::mutation::{AccountMutation, on};
+use latido_core::mutation::{Mutation, on};
 use latido_messages::msg;
 
 impl<'a> ServiceTimeline<'a> {
@@ -129,10 +129,8 @@ impl GapPart<'_> {
 impl NamedOutage {
     /// Takes the cause from a `health` record.
     pub(in crate::history) fn set_cause(&mut self, record: &Record) {
-        (self.outage.cause, self.outage.planned) = (
-            cause(record).into(),
-            is_planned(cause(record)) && !on(AccountMutation::BlamesSwitchovers),
-        );
+        (self.outage.cause, self.outage.planned) =
+            (cause(record).into(), is_planned(cause(record)) && !on(Mutation::BlamesSwitchovers));
         (self.why, self.owner) = (record.says().part("why"), record.peer.clone());
     }
 

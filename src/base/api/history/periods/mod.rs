@@ -9,7 +9,7 @@ mod gap;
 use super::outages::NamedOutage;
 use super::{HEALTH_EVENT, Outage, Record, Span};
 use crate::health::is_planned;
-use latido_core::mutation::{AccountMutation, on};
+use latido_core::mutation::{Mutation, on};
 use std::collections::BTreeMap;
 
 /// Seconds by which the nodes' times may differ after they have exchanged their records.
@@ -156,7 +156,7 @@ fn went_down(start: &Record) -> Option<(f64, &'static str)> {
     let cause = if cause(start) == "daemon" { "daemon" } else { "power" };
     // A reinstalled node does not know.
     let lost = start.lost_ms.filter(|lost| *lost > 0.0 || cause == "daemon");
-    let lost = lost.filter(|_| !on(AccountMutation::ForgetsBlackouts));
+    let lost = lost.filter(|_| !on(Mutation::ForgetsBlackouts));
     lost.map(|lost| (start.time - lost / 1e3, cause))
 }
 
