@@ -4,6 +4,7 @@
 //! A unit test that needs root, or a program that a minimal Debian with rsync lacks, belongs in a
 //! module named `as_root`. `cargo test -p CRATE -- --skip as_root::` runs the others without root.
 mod generated;
+mod landlock;
 mod mounts;
 mod script;
 mod stored_files;
@@ -12,6 +13,7 @@ mod time_zone;
 mod wait;
 
 pub use generated::assert_generated;
+pub use landlock::remove_landlock;
 pub use mounts::{on_own_disk, with_own_mounts};
 pub use script::write_script;
 pub use stored_files::{assert_keeps, dir_with};

@@ -8,6 +8,11 @@ pub fn new_network() -> io::Result<()> {
     unshare(UnshareFlags::NEWNET)
 }
 
+/// Gives the calling thread its own mounts.
+pub fn new_mounts() -> io::Result<()> {
+    unshare(UnshareFlags::NEWNS)
+}
+
 /// Makes the calling thread's next child PID 1 of a new PID namespace. The thread cannot spawn
 /// threads afterwards.
 pub fn new_pids_for_children() -> io::Result<()> {

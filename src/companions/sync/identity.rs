@@ -111,7 +111,7 @@ pub(super) fn fingerprint(settings: &SyncSettings, node: &str) -> String {
     };
     let mut command = Command::new("ssh-keygen");
     command.arg("-l").arg("-f").arg(&file);
-    let text = programs::ask(command).unwrap_or_default();
+    let text = programs::output_of(command).unwrap_or_default();
     text.split_ascii_whitespace().nth(1).unwrap_or("(no fingerprint)").to_owned()
 }
 
@@ -299,7 +299,7 @@ fn make(settings: &SyncSettings) -> Result<(), Message> {
     let mut command = Command::new("ssh-keygen");
     command.args(["-q", "-t", "ed25519", "-N", "", "-C", &format!("latido {}", settings.node)]);
     command.arg("-f").arg(new.join("id"));
-    let made = programs::ask(command).map_err(|why| msg!(sync_keygen_failed, why));
+    let made = programs::output_of(command).map_err(|why| msg!(sync_keygen_failed, why));
     let named = made.and_then(|_| {
         let sync = |path: &Path| fs::File::open(path).and_then(|file| file.sync_all());
         let files = [new.join("id"), new.join("id.pub"), new.clone()];

@@ -239,7 +239,7 @@ fn check(settings: &SyncSettings) -> Result<(), Message> {
     let test = || {
         let mut command = Command::new(programs::find("sshd").unwrap_or_default());
         command.arg("-t").arg("-f").arg(settings.place.join("sshd_config"));
-        programs::ask(command)
+        programs::output_of(command)
     };
     let Err(why) = test() else { return Ok(()) };
     let dir = why.lines().find_map(|line| line.strip_prefix(NO_DIRECTORY));

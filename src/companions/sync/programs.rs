@@ -50,7 +50,7 @@ pub fn missing() -> Vec<Message> {
 }
 
 /// Runs a program and returns its stdout, or its stderr on failure. There is no timeout.
-pub(super) fn ask(mut command: Command) -> Result<String, String> {
+pub(super) fn output_of(mut command: Command) -> Result<String, String> {
     command.stdin(Stdio::null()).current_dir("/");
     latido_platform::permissions::admit(&mut command).map_err(|error| error.to_string())?;
     let output = command.output().map_err(|error| error.to_string())?;

@@ -477,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_connection_is_no_trouble_once_files_come_again_but_a_full_disk_is() {
+    fn a_broken_connection_is_no_problem_once_files_come_again_but_a_full_disk_is() {
         let now = Instant::now();
         for (fault, stays) in
             [(RsyncError::Lost("broke".into()), 0), (RsyncError::All("full".into()), 1)]

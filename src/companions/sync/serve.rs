@@ -8,7 +8,7 @@ use super::programs;
 use super::protocol::{WirePath, unescaped};
 use super::tree::is_single_file;
 use latido_config::SYNC_DOOR;
-use latido_platform::landlock::read_only;
+use latido_platform::confinement;
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -78,7 +78,7 @@ pub fn serve(node: &str, runtime: &Path, place: &Path) -> u8 {
 /// Relays between the peer and the companion until one of them disconnects.
 fn relay(word: &str, node: &str, runtime: &Path) -> Result<(), String> {
     let lost = |error: io::Error| format!("connection lost: {error}");
-    let mut socket = connect(runtime, &format!("{word} {node}"))?;
+    let mut socket = greet(connect(runtime)?, &format!("{word} {node}"))?;
     let own = |fd: io::Result<std::os::fd::OwnedFd>| fd.map(File::from).map_err(lost);
     // Unbuffered, so that each line is sent immediately.
     let mut input = own(io::stdin().as_fd().try_clone_to_owned())?;
@@ -133,27 +133,25 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     command.env_clear().env("PATH", "/usr/bin:/bin").current_dir("/");
     latido_platform::permissions::admit(&mut command).map_err(|error| error.to_string())?;
     // Confine before asking, so that rsync cannot read a directory that replaces the approved one.
+    let companion = connect(runtime)?;
     confine(parent.unwrap_or(&path))?;
-    may(node, &path, runtime)?;
+    may(node, &path, companion)?;
     Ok(command.exec())
 }
 
 /// Restricts rsync to reading the synced files and what it needs to run. Otherwise the receiver
-/// could name a symlink that leads out of the directory. Kernels before 5.13 leave this to rsync.
+/// could name a symlink that leads out of the directory.
 fn confine(path: &Path) -> Result<(), String> {
     let paths: Vec<&Path> = NEEDS.iter().map(Path::new).chain([path]).collect();
-    match read_only(&paths) {
-        Err(error) if error.kind() != io::ErrorKind::Unsupported => {
-            Err(format!("cannot restrict rsync to the synced files: {error}"))
-        }
-        _ => Ok(()),
-    }
+    confinement::confine(&paths).map_err(|error| {
+        format!("cannot restrict rsync to the synced files ({error}): run `latido check` there")
+    })
 }
 
 /// Whether this node owns the files and the peer may read them.
-fn may(node: &str, path: &Path, runtime: &Path) -> Result<(), String> {
+fn may(node: &str, path: &Path, socket: UnixStream) -> Result<(), String> {
     let name = serde_json::to_string(&WirePath::from(path)).unwrap_or_default();
-    let socket = connect(runtime, &format!("may {node} {}", name.trim_matches('"')))?;
+    let socket = greet(socket, &format!("may {node} {}", name.trim_matches('"')))?;
     let mut answer = String::new();
     let read = socket.set_read_timeout(Some(TIMEOUT));
     let read = read.and_then(|()| BufReader::new(socket).read_line(&mut answer));
@@ -165,10 +163,13 @@ fn may(node: &str, path: &Path, runtime: &Path) -> Result<(), String> {
     }
 }
 
-/// Connects to the companion and sends this line.
-fn connect(runtime: &Path, line: &str) -> Result<UnixStream, String> {
-    let mut socket = UnixStream::connect(runtime.join(SYNC_DOOR))
-        .map_err(|error| format!("the companion `sync` is not running: {error}"))?;
+fn connect(runtime: &Path) -> Result<UnixStream, String> {
+    UnixStream::connect(runtime.join(SYNC_DOOR))
+        .map_err(|error| format!("the companion `sync` is not running: {error}"))
+}
+
+/// Sends this line to the companion.
+fn greet(mut socket: UnixStream, line: &str) -> Result<UnixStream, String> {
     let written = socket.write_all(format!("{line}\n").as_bytes());
     written.map_err(|error| format!("cannot write to the companion `sync`: {error}"))?;
     Ok(socket)

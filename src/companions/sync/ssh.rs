@@ -110,8 +110,9 @@ pub(super) fn leave_failed_paths(settings: &SyncSettings, report: &Report) {
         exit.arg("-F").arg(settings.place.join("ssh_config")).args(["-O", "exit", &node]);
         // If this fails, the connection has ended already, or will time out. It is not waited for,
         // because that ssh may be busy.
-        let _ =
-            latido_platform::thread::start("ssh-exit", 128 << 10, || super::programs::ask(exit));
+        let _ = latido_platform::thread::start("ssh-exit", 128 << 10, || {
+            super::programs::output_of(exit)
+        });
     }
 }
 

@@ -46,6 +46,13 @@ fn rsync(scene: &Scene, node: &str, words: &[&str]) -> (bool, String) {
 }
 
 #[test]
+fn a_kernel_without_landlock_confines_the_peer_too() {
+    latido_testing::remove_landlock();
+    assert!(!latido_platform::confinement::has_landlock());
+    a_node_reads_the_owners_files_and_can_do_nothing_else_there();
+}
+
+#[test]
 fn a_node_reads_the_owners_files_and_can_do_nothing_else_there() {
     let scene = pair(SYNC);
     start(&scene);

@@ -135,6 +135,10 @@ fn features(config: &NodeConfig) -> Vec<(String, String, Vec<UnitNeed>)> {
         let mut needs = vec![Write("/run".into()), Off("RestrictSUIDSGID")];
         let rsync = ["CAP_DAC_OVERRIDE", "CAP_FSETID", "CAP_MKNOD", "CAP_SETFCAP"];
         needs.extend(["CAP_SYS_CHROOT"].into_iter().chain(rsync).map(Capability));
+        if !latido_platform::confinement::has_landlock() {
+            // A mount namespace confines the sending rsync instead.
+            needs.extend([Off("RestrictNamespaces"), Capability("CAP_SYS_ADMIN")]);
+        }
         needs.extend(config.syncs.iter().flat_map(|sync| sync.paths.iter().cloned().map(Write)));
         add("[[sync]]", "[[sync]]: no file is copied", needs);
     }
