@@ -6,6 +6,7 @@ use latido_inspect::board::{Profile, detect, named};
 use latido_inspect::forgotten::FilePurpose;
 use std::fs;
 use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -101,7 +102,8 @@ fn write(args: &InitArgs) -> Result<String, String> {
     if let Some(dir) = args.file.parent().filter(|dir| !dir.as_os_str().is_empty()) {
         fs::create_dir_all(dir).map_err(describe)?;
     }
-    let mut file = fs::File::create_new(&args.file).map_err(describe)?;
+    let file = fs::File::options().write(true).create_new(true).mode(0o600).open(&args.file);
+    let mut file = file.map_err(describe)?;
     if let Err(error) = file.write_all(text.as_bytes()).and_then(|()| file.sync_all()) {
         // Remove the partial file, which would block the next attempt.
         let _ = fs::remove_file(&args.file);

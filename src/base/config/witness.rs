@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_named_with_its_cure() {
+    fn what_is_missing_is_named_with_its_fix() {
         let dir = dir();
         let ftp = [("ftp".to_owned(), dir.join("ftp.keys"))];
         let eth0 = [Medium::Broadcast { interface: "eth0".into(), port: 694 }];

@@ -117,7 +117,7 @@ resources = [
   # {{ service = "nginx", check = {{ http = {url} }} }},
 ]
 
-# The status page. Anyone in the network can read it; changes need a login.
+# The status page. Anyone in the network sees the states; details and changes need a login.
 {page}[page]
 {page}listen = "{any}:7694"
 

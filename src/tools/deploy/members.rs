@@ -86,7 +86,7 @@ pub(crate) fn named(mut machine: AgentSession) -> Result<AgentSession, String> {
 }
 
 /// Returns the names of all voters, and of those that `connect` skips by default: witnesses that
-/// run on a microcontroller or have a vote-only key.
+/// run on a microcontroller, or have a vote-only key and may be somebody else's.
 fn voters(local: &AgentSession) -> Result<(Vec<String>, Vec<String>), String> {
     let summary = config_of(local)?.map(|draft| local.summarise(&draft)).transpose()?;
     let (mut all, mut foreign) =
@@ -106,7 +106,9 @@ pub(crate) fn connect(
 ) -> Result<Vec<AgentSession>, String> {
     let local = named(open(None)?)?;
     let (status, known) = (local.status()?, KnownHosts::read(&local)?);
-    let (mut wanted, foreign) = voters(&local)?;
+    let (mut wanted, mut foreign) = voters(&local)?;
+    // `latido pair` has set these up, so they are this administrator's.
+    foreign.retain(|name| known.get(name).is_none());
     position_of(&wanted, &local.name).map(|own| wanted.remove(own));
     if let Some(name) = without.iter().find(|name| !wanted.contains(name)) {
         return Err(localized(msg!(members_unknown, name)));

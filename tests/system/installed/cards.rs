@@ -187,7 +187,9 @@ fn until_joined([one, other]: &mut [PoweredPi<'_>; 2]) {
         let result = pi.result();
         assert!(result.contains("over eth0 broadcast and /dev/ttyAMA0"), "{result}");
         assert!(!pi.disk.join("bootfs/latido/config").exists(), "the key is still there");
-        assert_eq!(pi.machine().does("stat -c %a /etc/latido/keys"), "600\n");
+        assert_eq!(pi.machine().does("stat -c %a /etc/latido/*"), "600\n600\n");
+        let keys = pi.machine().does("grep -o '^\\(use \\)\\?[0-9]' /etc/latido/keys");
+        assert_eq!(keys, "use 2\n2\n", "the key of the folders still counts");
         assert_eq!(pi.machine().does("hostname").trim(), pi.model.name);
         assert_eq!(on_card(&pi.disk, "cmdline.txt").trim(), &CMDLINE[23..]);
         assert_eq!(on_card(&pi.disk, "config.txt").matches("dtoverlay=disable-bt").count(), 1);

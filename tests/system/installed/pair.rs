@@ -155,6 +155,13 @@ fn a_failed_or_interrupted_run_leaves_nothing_and_can_be_repeated() {
     laptop.fails(PAIR, "different keys");
 }
 
+fn has_only_a_vote(witness: &Machine, node: &Machine) {
+    witness.does("systemctl is-enabled latido-witness && grep '^witness nas' /etc/latido/keys");
+    let key = node.does("grep '^1 ' /etc/latido/keys");
+    assert!(!witness.does("cat /etc/latido/*").contains(key.trim()));
+    assert_eq!(node.does("find /etc/latido -type f -perm /077"), "");
+}
+
 #[test]
 fn a_witness_is_set_up_with_a_sudo_password_and_without_broadcasts() {
     let lan = Lan::new();
@@ -176,7 +183,7 @@ fn a_witness_is_set_up_with_a_sudo_password_and_without_broadcasts() {
          (asked 1; echo wrong; asked 2; echo 'it is $ecret') | script -qefc '{command}' /tmp/tty"
     ));
     assert!(!said.contains("ecret") && laptop.config().contains("unicast"), "{said}");
-    nas.does("systemctl is-enabled latido-witness");
+    has_only_a_vote(&nas, &laptop);
     // Without the witness's vote, `pi` would have no majority.
     assert!(laptop.config().contains("majority") && laptop.has(ADDRESS));
     lan.cut_power(LAPTOP, laptop);
@@ -204,7 +211,10 @@ fn a_running_pair_gets_a_witness_without_an_outage() {
     assert_eq!((terms(&laptop), stops(&laptop), stops(&pi)), before);
     assert!(pi.config() == laptop.config() && status(&pi)["quorum"]["rule"] == "majority");
     assert!(laptop.succeeds("latido pair --witness nas").contains("already"));
-    nas.does("systemctl is-enabled latido-witness");
+    laptop.write("/etc/latido/latido.toml", &(laptop.config() + "# edited\n"));
+    laptop.does("chmod 644 /etc/latido/latido.toml");
+    laptop.succeeds("latido apply --yes");
+    has_only_a_vote(&nas, &laptop);
     lan.cut_power(LAPTOP, laptop);
     pi.until("a takeover", || pi.has(ADDRESS));
 }

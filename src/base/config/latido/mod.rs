@@ -371,7 +371,12 @@ fn read_keys(
             keys::read(report, &path.parent().unwrap_or(Path::new("")).join(&file.value))
         }
         KeyRing::Is(path) => keys::read(report, path),
-        KeyRing::Elsewhere => Some(keys::unauthenticated()),
+        // A placeholder: the configuration is only validated.
+        KeyRing::Elsewhere => {
+            let mut keys = keys::unauthenticated();
+            keys.authenticated = true;
+            Some(keys)
+        }
     }
 }
 

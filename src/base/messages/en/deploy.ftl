@@ -128,8 +128,8 @@ pair-files-differ = the machines have different versions of { $file }: run `lati
 pair-missing = { $path } is missing
 pair-keys-differ = the machines have different keys in { $path }: remove the wrong file, or start
     Latido on the machine with the right one
-pair-unknown-witness = the existing configuration has no witness of this name, gives it a vote-only
-    key, or has no UDP link: see docs/witness.md
+pair-unknown-witness = the existing configuration has no witness of this name, or no UDP
+    link to it: see docs/witness.md
 pair-witness-namesake = another witness of this name is running: switch it off
 pair-other-cluster = /etc/latido has the files of another cluster. Remove them, or see
     docs/witness.md to share a witness
@@ -199,6 +199,6 @@ pair-one-node = Latido runs on only one node: run this command without --witness
 pair-witness-rule = only a pair with the rule `assume-dead` gets a witness this way. For other
     clusters, see docs/witness.md
 pair-witness-wait = Waiting { $seconds } s, until the witness votes
-pair-witness-not-heard = no heartbeats arrive from { $witness }. Allow the heartbeat port (UDP 694
-    by default) in the firewalls of all three machines
+pair-witness-not-heard = no heartbeats arrive from { $witness }. Allow UDP port 694, or 695 if the
+    nodes' own link is unicast, in the firewalls of all three machines
 pair-witness-heard = { $node }: reloaded, and hears { $witness }

@@ -141,8 +141,8 @@ pair-files-differ = las máquinas tienen versiones distintas de { $file }: ejecu
 pair-missing = falta { $path }
 pair-keys-differ = las máquinas tienen claves distintas en { $path }: borre el archivo incorrecto, o
     arranque Latido en la máquina que tiene el correcto
-pair-unknown-witness = la configuración existente no tiene un testigo con este nombre, le da una
-    clave solo de voto o no tiene enlace UDP: consulte docs/witness.md
+pair-unknown-witness = la configuración existente no tiene un testigo con este nombre, o no tiene un
+    enlace UDP hacia él: consulte docs/witness.md
 pair-witness-namesake = hay otro testigo en marcha con este nombre: apáguelo
 pair-other-cluster = /etc/latido tiene los archivos de otro clúster. Bórrelos, o consulte
     docs/witness.md para compartir un testigo
@@ -212,6 +212,6 @@ pair-one-node = Latido funciona solo en un nodo: ejecute antes esta orden sin --
 pair-witness-rule = solo una pareja con la regla `assume-dead` recibe así un testigo. Para otros
     clústeres, consulte docs/witness.md
 pair-witness-wait = Esperando { $seconds } s, hasta que vote el testigo
-pair-witness-not-heard = no llegan latidos de { $witness }. Permita el puerto de los latidos (UDP
-    694 por defecto) en los cortafuegos de las tres máquinas
+pair-witness-not-heard = no llegan latidos de { $witness }. Permita el puerto UDP 694, o el 695 si
+    el enlace entre los nodos es unicast, en los cortafuegos de las tres máquinas
 pair-witness-heard = { $node }: recargado; oye a { $witness }

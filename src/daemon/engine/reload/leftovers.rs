@@ -5,7 +5,7 @@
 //! groups' deadlines, so the next daemon can stop the resources that are missing from its own file.
 use super::resource_changes::twin;
 use latido_api::problems::ProblemKind;
-use latido_config::{ClusterKeys, ConfigSource, GroupConfig, NodeConfig, Resource, ResourceSpec};
+use latido_config::{ConfigSource, GroupConfig, NodeConfig, Resource, ResourceSpec};
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
 use latido_driver::state::Defects;
@@ -155,8 +155,6 @@ fn once(groups: Vec<GroupConfig>, mut seen: Vec<Resource>) -> Vec<GroupConfig> {
 }
 
 /// Saves `groups` as a configuration in `leftover.toml`, or removes the file if there are none.
-/// Omits the cluster keys: the file must still load after a clean shutdown has deleted
-/// `last-good.keys`.
 fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<()> {
     let file = last_good::text_file(place.join(FILE));
     if groups.is_empty() {
@@ -165,11 +163,7 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
     let everybody: Vec<usize> = (0..base.nodes.len()).collect();
     let group = |group: GroupConfig| GroupConfig { prefer: everybody.clone(), ..group };
     let groups = once(groups.to_vec(), Vec::new()).into_iter().map(group).collect();
-    let config = NodeConfig {
-        keys: ClusterKeys { authenticated: false, active: 0, keys: Vec::new() },
-        ..base.with_only(groups)
-    };
-    file.write(&format!("{}{}", boot(), latido_config::migrate(&config)))?;
+    file.write(&format!("{}{}", boot(), latido_config::migrate(&base.with_only(groups))))?;
     // Check that the file can be read back, or the leftovers would be lost.
     match read(place).is_empty() {
         true => Err(io::Error::other("too many for one configuration")),
@@ -184,7 +178,8 @@ fn read(place: &Path) -> Vec<GroupConfig> {
     if text.is_empty() || !text.starts_with(&boot()) {
         return Vec::new();
     }
-    let loaded = latido_import::load(&ConfigSource::Latido(file.clone()));
+    // Without the keys: a clean shutdown deletes `last-good.keys`.
+    let loaded = latido_import::load_without_keys(&ConfigSource::Latido(file.clone()));
     if loaded.config.is_none() {
         let file = file.display();
         log::error!("{file} is damaged: check for running services that are no longer configured");

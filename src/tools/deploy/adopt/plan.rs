@@ -145,7 +145,7 @@ impl AdoptPlan {
         let shown = latido_config::FileSecrets::of(&text).hide(&text);
         progress(format_args!("\n{LATIDO_TOML}:\n\n{shown}"));
         self.losses = converted.losses;
-        Ok(FileContents::new(&text, if converted.is_private { 0o600 } else { 0o644 }))
+        Ok(FileContents::new(&text, 0o600))
     }
 
     /// Plans a key file for each node that lacks one, using the other node's key or else a new key.

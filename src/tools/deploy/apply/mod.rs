@@ -60,7 +60,7 @@ impl<'a> ApplyTarget<'a> {
         }
         let path = status.as_ref().map_or(LATIDO_TOML, |status| &status.config.source).to_owned();
         let missing = || machine.error(&localized(msg!(apply_not_paired, path)));
-        let on_disk = machine.read(&path)?.ok_or_else(missing)?;
+        let on_disk = machine.read(&path)?.ok_or_else(missing)?.private();
         let loaded = if status.is_some() { machine.loaded_config()? } else { None };
         let loaded = loaded.map(|file| FileContents { mode: on_disk.mode, ..file });
         Ok(ApplyTarget { machine, status, path, on_disk, loaded })

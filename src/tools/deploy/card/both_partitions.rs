@@ -5,7 +5,7 @@ use latido_config::{Diagnostic, KEYS_FILE, LATIDO_TOML, check_keys};
 use latido_inspect::board::Profile;
 use latido_inspect::card::{BootFiles, CardView, NodeFolder, judge};
 use latido_inspect::doctor::FindingLevel;
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::{fs, io};
 
@@ -51,9 +51,7 @@ pub fn add(
     // (ConditionNeedsUpdate=).
     let _ = fs::remove_file(root.join("etc/.updated"));
     if let Some(config) = cargo.config {
-        // A file that others cannot read may contain passwords.
-        let is_private = config.metadata().is_ok_and(|it| it.permissions().mode() & 0o004 == 0);
-        put(&read(config)?, "etc/latido/latido.toml", if is_private { 0o600 } else { 0o644 })?;
+        put(&read(config)?, "etc/latido/latido.toml", 0o600)?;
     }
     if let Some(keys) = cargo.keys {
         put(&read(keys)?, "etc/latido/keys", 0o600)?;
@@ -145,6 +143,7 @@ mod tests {
     use crate::initial_config::{InitialConfig, first_config};
     use latido_inspect::board::{holds_for_all, named};
     use latido_testing::TempDir;
+    use std::os::unix::fs::PermissionsExt;
 
     /// ELF architectures (`e_machine`).
     const AARCH64: u16 = 183;

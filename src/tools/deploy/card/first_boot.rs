@@ -3,11 +3,12 @@
 //! It keeps no record of its progress. Each step looks at what is there, so after a power cut the
 //! next boot simply begins again. The folder's `node.txt` goes last, and ends the repetition.
 use super::joining::{self, JoinOutcome};
+use super::new_key::{self, KeyReplacement, PRIVATE_KEY};
 use super::{refuse_faults, remarks, uart, write};
 use crate::console::progress;
 use crate::init_system::{InitAction, LatidoService};
 use crate::remote::{AgentSession, ConfigDraft, FileContents, finish, lock_all};
-use latido_config::{FileSecrets, KEYS_FILE, LATIDO_TOML};
+use latido_config::{KEYS_FILE, LATIDO_TOML};
 use latido_inspect::board::{Profile, detect};
 use latido_inspect::card::{
     BootFiles, CONFIG_DIR, CardView, DEFAULT_HOST_NAME, NODE_FILE, NodeFolder, files_in, judge,
@@ -15,12 +16,14 @@ use latido_inspect::card::{
 };
 use std::io::Write;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{fs, io};
 
 const RESULT_FILE: &str = "result.txt";
 /// The pause between two attempts, while something that a person may supply is missing.
 const PAUSE: Duration = Duration::from_secs(2);
+/// The time after which a replacement of the key is reported as waiting.
+const REPLACEMENT: Duration = Duration::from_secs(60);
 const NEXT_BOOT: &str = "Correct that, and boot again. Until the installation, the key stays here.";
 const KEEP_RUNNING: &str = "\nOnly install.sh waits for that. If it was interrupted, run it again.";
 
@@ -79,6 +82,7 @@ impl FolderInstallation<'_> {
                     last = why;
                 }
                 JoinOutcome::Joined(text) => {
+                    self.replace_key()?;
                     self.record(&format!("JOINED: {text}\n{notes}"));
                     remove(&self.dir.join(NODE_FILE)).map_err(|it| format!("{NODE_FILE}: {it}"))?;
                     return Ok(format!("{text}\n{notes}").trim_end().to_owned());
@@ -86,6 +90,19 @@ impl FolderInstallation<'_> {
             }
             std::thread::sleep(PAUSE);
         }
+    }
+
+    /// Makes the folders' key worthless. The pair serves meanwhile.
+    fn replace_key(&self) -> Result<(), String> {
+        let Some(replacement) = KeyReplacement::begin()? else { return Ok(()) };
+        let mut report_at = Some(Instant::now() + REPLACEMENT);
+        while let Some(why) = replacement.advance()? {
+            if report_at.take_if(|at| *at < Instant::now()).is_some() {
+                progress(format_args!("waiting: {why}"));
+                self.record(&format!("WAITING: {why}"));
+            }
+        }
+        Ok(())
     }
 
     /// Judges the machine with the folder, and returns the remarks.
@@ -125,7 +142,7 @@ impl FolderInstallation<'_> {
     fn draft(&self, folder: &NodeFolder) -> Result<ConfigDraft, String> {
         let bytes = folder.files.get(Path::new(LATIDO_TOML)).cloned();
         let bytes = bytes.map_or_else(|| super::read(LATIDO_TOML.as_ref()), Ok)?;
-        let file = FileContents { mode: mode_of(LATIDO_TOML.as_ref(), &bytes), bytes };
+        let file = FileContents { mode: mode_of(&bytes), bytes };
         Ok(ConfigDraft { path: LATIDO_TOML.into(), file, node: self.node.clone() })
     }
 
@@ -157,7 +174,7 @@ impl FolderInstallation<'_> {
         if let Some(why) = joining::obstacle(machine, draft)? {
             return Ok(JoinOutcome::Waiting(why));
         }
-        finish(&[machine], install(machine, service, folder))?;
+        finish(&[machine], install(machine, service, (folder, draft)))?;
         let secrets = self.dir.join(CONFIG_DIR);
         wipe(&secrets).map_err(|error| format!("cannot erase {}: {error}", secrets.display()))?;
         joining::join(machine, service, draft, self.profile.as_ref())
@@ -165,20 +182,15 @@ impl FolderInstallation<'_> {
 }
 
 /// A FAT partition has no permissions, so they follow from what a file is.
-fn mode_of(path: &Path, bytes: &[u8]) -> u32 {
-    let text = String::from_utf8_lossy(bytes);
-    match path == Path::new(LATIDO_TOML) {
-        true if FileSecrets::of(&text).hide(&text) == text => 0o644,
-        false if text.starts_with("#!") || text.starts_with("\x7fELF") => 0o755,
-        _ => 0o600,
-    }
+fn mode_of(bytes: &[u8]) -> u32 {
+    if bytes.starts_with(b"#!") || bytes.starts_with(b"\x7fELF") { 0o755 } else { 0o600 }
 }
 
 /// Installs what is not there yet. Each file is on the disk before the next is written.
 fn install(
     machine: &AgentSession,
     service: LatidoService<'_>,
-    folder: &NodeFolder,
+    (folder, draft): (&NodeFolder, &ConfigDraft),
 ) -> Result<(), String> {
     if !machine.installed {
         machine.install_program()?;
@@ -188,8 +200,11 @@ fn install(
         service.run(InitAction::Disable)?;
     }
     let mut files = service.missing_files()?;
+    if folder.has_key() && !Path::new(PRIVATE_KEY).exists() {
+        files.extend(new_key::private_key(draft)?.map(|file| (PRIVATE_KEY.to_owned(), file)));
+    }
     for (path, bytes) in folder.files.iter().filter(|(path, _)| !path.exists()) {
-        let file = FileContents { mode: mode_of(path, bytes), bytes: bytes.clone() };
+        let file = FileContents { mode: mode_of(bytes), bytes: bytes.clone() };
         files.push((path.display().to_string(), file));
     }
     files.iter().try_for_each(|(path, file)| machine.write(path, file))?;
@@ -213,7 +228,7 @@ fn wipe(dir: &Path) -> io::Result<()> {
 }
 
 /// Removes a file or a directory for good.
-fn remove(path: &Path) -> io::Result<()> {
+pub(super) fn remove(path: &Path) -> io::Result<()> {
     if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }?;
     fs::File::open(latido_config::directory(path))?.sync_all()
 }

@@ -61,8 +61,8 @@ pub fn new_folders(args: &FolderOptions) -> Result<String, String> {
     }
     let names = Vec::from_iter(folder.programs.iter().map(|it| &it.0[PROGRAM_PREFIX.len()..]));
     Ok(format!(
-        "wrote {}/ and {}/, with programs for {}\n  {}\n  Both folders contain the pair's key: \
-         delete them when the nodes have joined.",
+        "wrote {}/ and {}/, with programs for {}\n  {}\n  Both folders contain a key, which the \
+         nodes replace when they have met. Keep them private until then.",
         args.nodes[0],
         args.nodes[1],
         names.join(", "),

@@ -133,7 +133,10 @@ fn silence(status: &Report, node: &str) -> String {
     let others = Vec::from_iter(others).join(", ");
     let why = match status.counters.unsealed {
         0 => "Boot it, and check the cables and that firewalls allow UDP port 694",
-        _ => "Heartbeats arrive, but with another key: prepare both nodes from one `image new`",
+        _ => {
+            "Heartbeats arrive, but with another key: prepare both nodes from one `image new`. A \
+             pair that has met has a new key, and takes a node by `latido pair`"
+        }
     };
     format!("{node} is installed, and serves once it has heard {others}. {why}")
 }

@@ -10,6 +10,7 @@ mod first_boot;
 mod folders;
 mod hook;
 mod joining;
+mod new_key;
 mod uart;
 
 pub use boot_partition::{FolderChoice, add_folder};

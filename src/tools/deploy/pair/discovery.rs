@@ -133,75 +133,96 @@ pub(super) fn report(what: &str, machines: &[AgentSession], [one, other]: [&str;
     say(msg!(pair_found, what, one, here, other, there));
 }
 
-/// The `[[link]]` table for the LAN: broadcast if that reaches all machines, otherwise unicast.
-pub(super) fn lan_link(machines: &[AgentSession], lan: &[&NetworkPort]) -> Result<String, String> {
-    let peers: Vec<String> =
-        lan.iter().map(|port| toml_string(port.address.as_deref().unwrap_or(""))).collect();
-    let unicast = format!("\"unicast\"\npeers     = [{}]", peers.join(", "));
-    let mut failure = String::new();
-    let port = ServicePort { transport: Transport::Udp, number: HEARTBEAT_PORT };
-    for kind in ["\"broadcast\"", &unicast] {
-        let table =
-            |interface| format!("[[link]]\nudp       = {kind}\ninterface = {interface}\n\n");
-        let mut candidates = Vec::new();
-        for NetworkPort { name, .. } in lan {
-            candidates.push(vec![LinkCandidate { device: name, table: table(toml_string(name)) }]);
-        }
-        let wiring = Wiring::probe(machines, &candidates, 2)?;
-        if let Some(error) = wiring.errors(machines).next() {
-            failure = error;
-            continue;
-        }
-        let mut paths = (0..lan.len()).flat_map(|to| (0..lan.len()).map(move |from| (from, to)));
-        let blocked =
-            paths.find(|&(from, to)| from != to && !wiring.hears((to, 0), Some((from, 0))));
-        let Some((from, to)) = blocked else {
-            let devices = [lan[0].name.as_str(), &lan[1].name];
-            report(&localized(msg!(pair_lan)), machines, devices);
-            if kind == unicast {
-                warn_of_unicast(machines, lan, &failure)?;
-            }
-            return Ok(table(for_both(machines, devices)));
-        };
-        failure = machines[to].error(&localized(msg!(
-            pair_no_frames,
-            sender = machines[from].name,
-            card = lan[to].name,
-            port = port.to_string()
-        )));
-        let is_deaf =
-            |to| (0..lan.len()).any(|from| from != to && !wiring.hears((to, 0), Some((from, 0))));
-        for (machine, card) in
-            machines.iter().zip(lan).enumerate().filter(|it| is_deaf(it.0)).map(|it| it.1)
-        {
-            let place = (card.address.as_deref().unwrap_or("0.0.0.0"), card.name.as_str());
-            failure += &localized(msg!(
-                pair_fix_on,
-                node = machine.name,
-                fix = opening_command(machine, port, place)?
-            ));
-        }
-    }
-    Err(failure)
+/// Each machine's port in the LAN. The third machine is the witness.
+pub(super) fn lan_ports<'a>(
+    machines: &[AgentSession],
+    surveys: &'a [Survey],
+) -> Result<Vec<&'a NetworkPort>, String> {
+    let all = machines.iter().zip(surveys).enumerate();
+    all.map(|(index, (machine, survey))| lan_port(machine, survey, index == 2)).collect()
 }
 
-/// Warns that unicast needs fixed addresses. `why` explains why broadcast failed. Only the witness
-/// is tested for a DHCP lease, because `check` covers the nodes.
-fn warn_of_unicast(
+/// The start of a `[[link]]` table for unicast to these ports.
+fn unicast_to(ports: &[&NetworkPort], port: u16) -> String {
+    let peers = ports.iter().map(|it| toml_string(it.address.as_deref().unwrap_or("")));
+    let port = if port == HEARTBEAT_PORT { String::new() } else { format!("port      = {port}\n") };
+    format!(
+        "[[link]]\nudp       = \"unicast\"\npeers     = [{}]\n{port}",
+        Vec::from_iter(peers).join(", ")
+    )
+}
+
+/// Tries a UDP link that begins with `head` on the paths to and from the last machine. Returns why
+/// it does not work, with the rules that the firewalls need.
+fn try_udp(
     machines: &[AgentSession],
     lan: &[&NetworkPort],
-    why: &str,
-) -> Result<(), String> {
-    say(msg!(pair_unicast, why));
-    for (witness, card) in machines.iter().zip(lan).skip(2) {
-        let address = card.address.as_deref().unwrap_or_default();
-        let leases =
-            witness.test(&["ip", "-oneline", "address", "show", "to", address, "dynamic"])?;
-        if leases.success && !leases.text.is_empty() {
-            say(msg!(pair_dhcp_lease, node = witness.name, address));
-        }
+    (head, number): (&str, u16),
+) -> Result<Option<String>, String> {
+    let table = |name| format!("{head}interface = {}\n", toml_string(name));
+    let candidates =
+        lan.iter().map(|it| vec![LinkCandidate { device: &it.name, table: table(&it.name) }]);
+    let wiring = Wiring::probe(machines, &Vec::from_iter(candidates), 2)?;
+    if let Some(error) = wiring.errors(machines).next() {
+        return Ok(Some(error));
     }
-    Ok(())
+    let last = lan.len() - 1;
+    let paths = (0..last).flat_map(|other| [(last, other), (other, last)]);
+    let blocked =
+        Vec::from_iter(paths.filter(|&(from, to)| !wiring.hears((to, 0), Some((from, 0)))));
+    let Some(&(from, to)) = blocked.first() else { return Ok(None) };
+    let port = ServicePort { transport: Transport::Udp, number };
+    let (sender, card) = (&machines[from].name, &lan[to].name);
+    let mut failure =
+        machines[to].error(&localized(msg!(pair_no_frames, sender, card, port = port.to_string())));
+    for deaf in (0..lan.len()).filter(|it| blocked.iter().any(|(_, to)| to == it)) {
+        let (machine, card) = (&machines[deaf], lan[deaf]);
+        let place = (card.address.as_deref().unwrap_or("0.0.0.0"), card.name.as_str());
+        let fix = opening_command(machine, port, place)?;
+        failure += &localized(msg!(pair_fix_on, node = machine.name, fix));
+    }
+    Ok(Some(failure))
+}
+
+/// The `[[link]]` table for the LAN of two nodes: broadcast if that works, otherwise unicast.
+pub(super) fn lan_link(machines: &[AgentSession], lan: &[&NetworkPort]) -> Result<String, String> {
+    let mut head = "[[link]]\nudp       = \"broadcast\"\n".to_owned();
+    let no_broadcast = try_udp(machines, lan, (&head, HEARTBEAT_PORT))?;
+    if no_broadcast.is_some() {
+        head = unicast_to(lan, HEARTBEAT_PORT);
+        try_udp(machines, lan, (&head, HEARTBEAT_PORT))?.map_or(Ok(()), Err)?;
+    }
+    let devices = [lan[0].name.as_str(), &lan[1].name];
+    report(&localized(msg!(pair_lan)), machines, devices);
+    no_broadcast.into_iter().for_each(|why| say(msg!(pair_unicast, why)));
+    Ok(format!("{head}interface = {}\n\n", for_both(machines, devices)))
+}
+
+/// The `[[link]]` table that carries only votes, and its port. That is the next one if the nodes'
+/// own link `is_unicast`. Warns if the witness's address can change.
+pub(super) fn witness_link(
+    machines: &[AgentSession],
+    lan: &[&NetworkPort],
+    is_unicast: bool,
+) -> Result<(String, u16), String> {
+    let (witness, port) = (&machines[2], HEARTBEAT_PORT + u16::from(is_unicast));
+    let address = lan[2].address.as_deref().unwrap_or_default();
+    let leases = witness.test(&["ip", "-oneline", "address", "show", "to", address, "dynamic"])?;
+    if leases.success && !leases.text.is_empty() {
+        say(msg!(pair_dhcp_lease, node = witness.name, address));
+    }
+    let (head, name) = (unicast_to(&lan[2..], port), toml_string(&witness.name));
+    let interface = for_both(machines, [&lan[0].name, &lan[1].name]);
+    Ok((format!("{head}interface = {interface}\nwitness   = {name}\n\n"), port))
+}
+
+/// Fails unless unicast to this port passes between the witness and both nodes.
+pub(super) fn probe_witness(
+    machines: &[AgentSession],
+    lan: &[&NetworkPort],
+    port: u16,
+) -> Result<(), String> {
+    try_udp(machines, lan, (&unicast_to(lan, port), port))?.map_or(Ok(()), Err)
 }
 
 /// Whether raw Ethernet frames pass both ways between these cards of the two nodes.

@@ -5,10 +5,10 @@ use super::plan::{MachinePlan, PairPlan};
 use crate::console::{localized, say};
 use crate::init_system::InitAction;
 use crate::initial_config::SPLIT_BRAIN;
-use crate::remote::{PROGRAM, Survey, wait_until};
+use crate::remote::{AgentSession, PROGRAM, Survey, wait_until};
 use latido_api::report::Report;
 use latido_config::lease::Silencer;
-use latido_config::{LATIDO_TOML, Rule};
+use latido_config::{LATIDO_TOML, Link, Medium, Rule};
 use latido_messages::msg;
 use std::time::{Duration, Instant};
 
@@ -17,8 +17,12 @@ const BLIND: Duration = Duration::from_secs(10);
 /// The time for a reloaded node to hear the witness and to vote.
 const MEET_SECONDS: u32 = 30;
 
-/// Adds the witness, which `survey` describes, to the planned configuration.
-pub(super) fn edit(plan: &mut PairPlan<'_>, survey: &Survey) -> Result<(), String> {
+/// Adds the witness, which the last of `surveys` describes, to the planned configuration.
+pub(super) fn edit(
+    plan: &mut PairPlan<'_>,
+    sessions: &[AgentSession],
+    surveys: &[Survey],
+) -> Result<(), String> {
     let (nodes, witness) = (&plan.machines[..2], plan.machines[2].machine);
     let (config, _) = plan.draft(0).load()?;
     if nodes[0].running != nodes[1].running {
@@ -27,9 +31,11 @@ pub(super) fn edit(plan: &mut PairPlan<'_>, survey: &Survey) -> Result<(), Strin
     if config.rule != Rule::AssumeDead || config.nodes.len() != 2 {
         return Err(localized(msg!(pair_witness_rule)));
     }
-    let address = discovery::lan_port(witness, survey, true)?.address.as_deref();
+    let is_unicast = |link: &Link| matches!(link.medium, Medium::Unicast { .. });
+    let lan = discovery::lan_ports(sessions, surveys)?;
+    let link = discovery::witness_link(sessions, &lan, config.links.iter().any(is_unicast))?.0;
     let text = plan.config.text().replace(SPLIT_BRAIN, "");
-    let text = latido_config::add_witness(&text, &witness.name, address.unwrap_or_default());
+    let text = latido_config::add_witness(&text, &witness.name, &link);
     (plan.config.bytes, plan.adds_witness) = (text.into(), true);
     Ok(())
 }

@@ -106,7 +106,7 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     finish(&order, carry_out())?;
     KnownHosts::remember(&machines[0], &plan.summaries[1].node, &machines[1]);
     if let Some(witness) = machines.get(2) {
-        KnownHosts::remember(&machines[0], &witness.name, witness);
+        machines[..2].iter().for_each(|node| KnownHosts::remember(node, &witness.name, witness));
     }
     crate::volume::fill_replaced_node(&machines[..2], &plan.draft(0))?;
     verification::summary(&plan)

@@ -11,7 +11,7 @@ use crate::remote::{
     AgentSession, ConfigDraft, ConfigSummary, FileContents, LinkEnd, NetworkPort, PROGRAM, Survey,
     progress,
 };
-use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, toml_string};
+use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, Medium, keys, toml_string};
 use latido_inspect::old_daemons::OldProgram;
 use latido_messages::msg;
 use latido_node::run_dir::STATE_DIR;
@@ -143,7 +143,8 @@ impl<'a> PairPlan<'a> {
         }
         let source = machines[..2].iter().position(|node| node.running);
         let source = source.or(machines[..2].iter().position(|node| node.config.is_some()));
-        let config = source.and_then(|node| machines[node].config.clone()).unwrap_or_default();
+        let config = source.and_then(|node| machines[node].config.clone());
+        let config = config.unwrap_or_default().private();
         let summaries = Vec::new();
         let mut plan = PairPlan {
             machines,
@@ -182,10 +183,10 @@ impl<'a> PairPlan<'a> {
             let text = format!("\n{}\n", tables.trim_end());
             plan.config.bytes.extend(text.bytes().filter(|_| plan.adds_cables));
         }
-        if let Some(survey) = surveys.get(2)
+        if surveys.len() == 3
             && plan.summaries.first().is_some_and(|existing| existing.witnesses.is_empty())
         {
-            first_witness::edit(&mut plan, survey)?;
+            first_witness::edit(&mut plan, sessions, &surveys)?;
         }
         plan.summarise()?;
         plan.add_files(&surveys)?;
@@ -348,10 +349,23 @@ impl<'a> PairPlan<'a> {
 
     fn add_witness(&mut self, survey: &Survey, key: &FileContents) -> Result<(), String> {
         let (machine, summary) = (self.machines[2].machine, &self.summaries[0]);
-        let link = summary.links.iter().find_map(|link| link.udp_table.as_ref());
-        let link = link.filter(|_| !summary.vote_only.contains(&machine.name));
-        let Some(link) = link.filter(|_| summary.witnesses.contains(&machine.name)) else {
-            return Err(machine.error(&localized(msg!(pair_unknown_witness))));
+        let (mut config, _) = self.draft(0).load()?;
+        let own_link = config.links.iter().find(|it| it.witness.as_ref() == Some(&machine.name));
+        let shared_link = summary.links.iter().find_map(|link| link.udp_table.as_ref());
+        let (place, key) = match (own_link.map(|link| link.medium.clone()), shared_link) {
+            (Some(Medium::Unicast { port, peers, .. }), _) => {
+                config.keys = keys::of_text(&key.text())
+                    .ok_or_else(|| localized(msg!(pair_missing, path = KEYS_FILE)))?;
+                let any = if peers.iter().any(|it| it.contains(':')) { "[::]" } else { "0.0.0.0" };
+                let text = latido_config::vote_key_file(&config, &machine.name)?;
+                (format!("listen = \"{any}:{port}\"\n"), FileContents::new(&text, 0o600))
+            }
+            // The configuration has a witness with the cluster's key.
+            (None, Some(link)) if summary.witnesses.contains(&machine.name) => {
+                let card = toml_string(&discovery::lan_port(machine, survey, true)?.name);
+                (format!("\n{link}interface = {card}\n"), key.clone())
+            }
+            _ => return Err(machine.error(&localized(msg!(pair_unknown_witness)))),
         };
         let status = self.machines[self.source.unwrap_or(0)].machine.status()?.unwrap_or_default();
         let witness = &mut self.machines[2];
@@ -364,10 +378,9 @@ impl<'a> PairPlan<'a> {
             return Ok(());
         }
         let text = format!(
-            "name = {}\n\n[[cluster]]\nname = {}\nkeys = \"{KEYS_FILE}\"\n\n{link}interface = {}\n",
+            "name = {}\n{place}\n[[cluster]]\nname = {}\nkeys = \"{KEYS_FILE}\"\n",
             toml_string(&machine.name),
             toml_string(&summary.cluster),
-            toml_string(&discovery::lan_port(machine, survey, true)?.name),
         );
         let in_use = match &witness.config {
             // An identical file with an unused unit is only left over from an interrupted run.
@@ -377,7 +390,7 @@ impl<'a> PairPlan<'a> {
         if in_use {
             return Err(machine.error(&localized(msg!(pair_other_cluster))));
         }
-        witness.needs(KEYS_FILE, key)?;
+        witness.needs(KEYS_FILE, &key)?;
         witness.needs(WITNESS_TOML, &FileContents::new(&text, 0o644))
     }
 
@@ -451,21 +464,24 @@ fn new_config(
     surveys: &[Survey],
     args: &PairOptions,
 ) -> Result<FileContents, String> {
-    let mut lan = Vec::new();
-    for (index, (machine, survey)) in machines.iter().zip(surveys).enumerate() {
-        if survey.has_address {
-            return Err(address_in_use(machine)?);
-        }
-        lan.push(discovery::lan_port(machine, survey, index == 2)?);
+    if let Some((machine, _)) = machines.iter().zip(surveys).find(|(_, it)| it.has_address) {
+        return Err(address_in_use(machine)?);
     }
+    let lan = discovery::lan_ports(machines, surveys)?;
     let mut address = args.address.clone().unwrap_or_default();
     if let Some(prefix) = lan[0].lan_prefix.filter(|_| !address.contains('/')) {
         address += &format!("/{prefix}");
     }
-    let mut links = discovery::lan_link(machines, &lan)?;
+    let mut links = discovery::lan_link(&machines[..2], &lan[..2])?;
+    let is_unicast = links.contains("unicast");
     let cables = discovery::cable_links(machines, &surveys[..2], &lan, &[])?;
     links += &cables;
     links += &super::second_card::tables(machines, (&surveys[..2], &lan), cables.is_empty())?;
+    if machines.len() == 3 {
+        let (table, port) = discovery::witness_link(machines, &lan, is_unicast)?;
+        discovery::probe_witness(machines, &lan, port)?;
+        links += &table;
+    }
     let nodes = [machines[0].name.as_str(), &machines[1].name];
     let template = ConfigTemplate {
         cluster: &args.cluster.clone().unwrap_or_else(|| nodes.join("-")),
@@ -477,5 +493,5 @@ fn new_config(
         interface: &discovery::for_both(machines, [&lan[0].name, &lan[1].name]),
         page: cfg!(feature = "web"),
     };
-    Ok(FileContents::new(&template.text(), 0o644))
+    Ok(FileContents::new(&template.text(), 0o600))
 }

@@ -56,6 +56,12 @@ pub(crate) struct FileContents {
 }
 
 impl FileContents {
+    /// The same, but not for everyone to read. A mode that names only a group is kept.
+    pub(crate) fn private(self) -> Self {
+        let mode = if self.mode & 0o007 == 0 { self.mode } else { self.mode & 0o700 };
+        FileContents { mode, ..self }
+    }
+
     pub(crate) fn new(text: &str, mode: u32) -> Self {
         FileContents { bytes: text.into(), mode }
     }

@@ -70,7 +70,7 @@ fn each_node_keeps_its_own_address() {
     let since = Instant::now();
     site.adopt(0);
     assert_served(&second, since, 1);
-    assert_eq!(site.nodes[1].does(&format!("stat -c %a {FILE}")).trim(), "644");
+    assert_eq!(site.nodes[1].does(&format!("stat -c %a {FILE}")).trim(), "600");
     site.nodes[1].does("! ip address | grep fd00::21");
     // keepalived's own preemption briefly has two owners.
     site.lan.safety.set(Overlap::Allowed);
