@@ -44,6 +44,6 @@ pub struct WebReport {
 impl std::fmt::Debug for WebReport {
     /// Omits the secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "DeskReport({}, {})", self.cluster, self.node)
+        write!(f, "WebReport({}, {})", self.cluster, self.node)
     }
 }

@@ -51,8 +51,11 @@ pub struct Page {
     pub login: bool,
     /// The file of user accounts.
     pub users: PathBuf,
-    /// The certificate; `None` for plain HTTP.
+    /// The certificate of a page that has only HTTPS; `None`: only logins need that.
     pub tls: Option<Tls>,
+    /// `tls = false`: passwords are accepted over plain HTTP from other machines too.
+    #[serde(default)]
+    pub allows_cleartext: bool,
     /// The nodes' addresses, for links that do not reveal them (raw Ethernet, serial lines).
     pub nodes: Vec<String>,
 }
@@ -85,7 +88,7 @@ impl Page {
             .changed("login", self.login, false)
             .put("users", &self.users);
         let page = match &self.tls {
-            None => page,
+            None => page.put_if(self.allows_cleartext, "tls", false),
             Some(Tls::Own) => page.put("tls", true),
             Some(Tls::Given { certificate, key }) => {
                 page.put("certificate", certificate).put("key", key)

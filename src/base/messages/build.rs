@@ -31,7 +31,7 @@ fn build() -> Result<(), String> {
     if let Some(id) = spanish.keys().find(|id| !english.contains_key(*id)) {
         return Err(format!("`{id}` is in es/ and not in en/: add it there, or remove it"));
     }
-    let (mut ids, mut catalogue) = (String::new(), String::new());
+    let [mut ids, mut en, mut es] = [const { String::new() }; 3];
     for (id, Compiled { pattern, arguments }) in &english {
         let other = spanish.get(id).ok_or(format!("`{id}` is missing in es/: translate it"))?;
         // A translation may omit selectors, but must use every value and add none.
@@ -47,10 +47,12 @@ fn build() -> Result<(), String> {
             ids,
             "pub const {name}: Template = Template::new({id:?}, {pattern:?}, &{arguments:?});"
         );
-        let _ = write!(catalogue, "{ENTRY}{id}{CLOSE}{}", other.pattern);
+        let _ = write!(en, "{ENTRY}{id}{CLOSE}{pattern}");
+        let _ = write!(es, "{ENTRY}{id}{CLOSE}{}", other.pattern);
     }
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or("no OUT_DIR")?);
-    let written = fs::write(out.join("ids.rs"), ids).and(fs::write(out.join("es"), catalogue));
+    let files = [("ids.rs", ids), ("en", en), ("es", es)];
+    let written = files.iter().try_for_each(|(name, text)| fs::write(out.join(name), text));
     written.map_err(|error| error.to_string())
 }
 

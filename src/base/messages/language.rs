@@ -3,10 +3,20 @@ use super::syntax::{CLOSE, ENTRY};
 use std::sync::LazyLock;
 
 /// Ids and patterns, sorted by id.
-static SPANISH: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
-    let entries = include_str!(concat!(env!("OUT_DIR"), "/es")).split(ENTRY);
-    entries.filter_map(|entry| entry.split_once(CLOSE)).collect()
-});
+type Catalogue = LazyLock<Vec<(&'static str, &'static str)>>;
+
+static ENGLISH: Catalogue =
+    LazyLock::new(|| entries(include_str!(concat!(env!("OUT_DIR"), "/en"))));
+static SPANISH: Catalogue =
+    LazyLock::new(|| entries(include_str!(concat!(env!("OUT_DIR"), "/es"))));
+
+fn entries(compiled: &str) -> Vec<(&str, &str)> {
+    compiled.split(ENTRY).filter_map(|entry| entry.split_once(CLOSE)).collect()
+}
+
+fn find(catalogue: &Catalogue, id: &str) -> Option<&'static str> {
+    catalogue.binary_search_by_key(&id, |entry| entry.0).ok().map(|at| catalogue[at].1)
+}
 
 /// A language in which messages can be rendered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -49,13 +59,11 @@ impl Language {
         set("LANGUAGE").unwrap_or(locale).split(':').find_map(Language::of).unwrap_or_default()
     }
 
-    /// The translated pattern. `None` for an unknown id, and for English, which each message
-    /// carries.
-    pub(super) fn pattern(self, id: &str) -> Option<&'static str> {
-        let catalogue = match self {
-            Language::English => return None,
-            Language::Spanish => &*SPANISH,
-        };
-        catalogue.binary_search_by_key(&id, |entry| entry.0).ok().map(|at| catalogue[at].1)
+    pub(super) fn english_pattern(id: &str) -> Option<&'static str> {
+        find(&ENGLISH, id)
+    }
+
+    pub(super) fn spanish_pattern(id: &str) -> Option<&'static str> {
+        find(&SPANISH, id)
     }
 }

@@ -1,6 +1,6 @@
 //! A message: its id and arguments, and its English text.
 use super::render::{Renderer, TextPiece};
-use super::{Argument, Language, Template, ToArgument};
+use super::{Argument, Reader, Template, ToArgument};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
@@ -48,7 +48,8 @@ impl Message {
         let args = args.iter().map(|(name, value)| ((*name).into(), value.to_argument()));
         let source = MessageSource { id: id.into(), args: args.collect() };
         let mut text = String::new();
-        Renderer::english(&mut |piece| text.push_str(piece.text())).source(&source, english);
+        Renderer::of(Reader::ENGLISH, &mut |piece| text.push_str(piece.text()))
+            .source(&source, english, true);
         Message { text, source: Some(Box::new(source)) }
     }
 
@@ -106,16 +107,16 @@ impl Message {
         self.arguments().any(|(_, value)| value.mentions(name))
     }
 
-    /// Renders the message in `language`.
-    pub fn render(&self, language: Language) -> String {
+    /// Renders the message in a language, or for a visitor.
+    pub fn render<'a>(&self, reader: impl Into<Reader<'a>>) -> String {
         let mut text = String::new();
-        self.render_pieces(language, &mut |piece| text.push_str(piece.text()));
+        self.render_pieces(reader.into(), &mut |piece| text.push_str(piece.text()));
         text
     }
 
     /// Like [`Self::render`], but passes each piece to `out`.
-    pub fn render_pieces(&self, language: Language, out: &mut dyn FnMut(TextPiece<'_>)) {
-        Renderer::of(language, out).message(self);
+    pub fn render_pieces(&self, reader: Reader<'_>, out: &mut dyn FnMut(TextPiece<'_>)) {
+        Renderer::of(reader, out).message(self, false);
     }
 
     /// Replaces control characters, and truncates the text and each argument to `longest`

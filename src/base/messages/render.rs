@@ -1,7 +1,7 @@
 //! The interpreter of compiled patterns.
 use super::message::JOINED;
 use super::syntax::{CLOSE, END, SELECT, VALUE, VARIANT};
-use super::{Argument, Language, Message, MessageSource, ids};
+use super::{Argument, Message, MessageSource, Reader, Template, ids};
 
 /// The maximum number of nested messages to translate. Messages can come from other processes, and
 /// a pattern that uses an argument twice doubles the work at each level.
@@ -25,42 +25,50 @@ impl<'a> TextPiece<'a> {
 }
 
 pub(super) struct Renderer<'a> {
-    /// Looks up a translation. A function pointer keeps other catalogues out of English-only code.
-    pattern: fn(&str) -> Option<&'static str>,
+    reader: Reader<'a>,
     left: usize,
     out: &'a mut dyn FnMut(TextPiece<'_>),
 }
 
+/// In these methods, `is_shown` says that the reader may see any text of the argument at hand.
 impl<'a> Renderer<'a> {
-    pub(super) fn english(out: &'a mut dyn FnMut(TextPiece<'_>)) -> Renderer<'a> {
-        Renderer { pattern: |_| None, left: NESTED_MAX, out }
+    pub(super) fn of(reader: Reader<'a>, out: &'a mut dyn FnMut(TextPiece<'_>)) -> Renderer<'a> {
+        Renderer { reader, left: NESTED_MAX, out }
     }
 
-    pub(super) fn of(language: Language, out: &'a mut dyn FnMut(TextPiece<'_>)) -> Renderer<'a> {
-        let pattern = match language {
-            Language::English => |id: &str| Language::English.pattern(id),
-            Language::Spanish => |id: &str| Language::Spanish.pattern(id),
-        };
-        Renderer { pattern, left: NESTED_MAX, out }
-    }
-
-    pub(super) fn message(&mut self, message: &Message) {
+    pub(super) fn message(&mut self, message: &Message, is_shown: bool) {
         self.left = self.left.saturating_sub(1);
-        let Some(source) = message.source() else { return (self.out)(TextPiece::Value(message)) };
-        let pattern = if source.id == JOINED { Some("") } else { (self.pattern)(&source.id) };
+        let Some(source) = message.source() else {
+            return self.outside(TextPiece::Value(message), is_shown);
+        };
+        let pattern =
+            if source.id == JOINED { Some("") } else { (self.reader.pattern)(&source.id) };
         // Translate only if the arguments fit: another release may use others for the same id.
         match pattern.filter(|pattern| self.left > 0 && fits(source, pattern)) {
-            Some(pattern) => self.source(source, pattern),
-            None => (self.out)(TextPiece::Words(message)),
+            Some(pattern) => self.source(source, pattern, is_shown),
+            None => self.outside(TextPiece::Words(message), false),
         }
     }
 
-    pub(super) fn source(&mut self, source: &MessageSource, mut pattern: &str) {
+    /// Passes on text that is not from the catalogue.
+    fn outside(&mut self, piece: TextPiece<'_>, is_shown: bool) {
+        match is_shown || self.reader.may_see(piece.text()) {
+            true => (self.out)(piece),
+            false => self.words(const { ids::hidden_from_visitors }),
+        }
+    }
+
+    fn words(&mut self, template: Template) {
+        let translated = (self.reader.pattern)(template.id());
+        (self.out)(TextPiece::Words(translated.unwrap_or(template.english())));
+    }
+
+    pub(super) fn source(&mut self, source: &MessageSource, mut pattern: &str, is_shown: bool) {
         if source.id == JOINED
             && let Some(Argument::List(parts)) = source.argument("parts")
             && let Some(Argument::Text(separator)) = source.argument("separator")
         {
-            return self.list(parts, separator);
+            return self.list(parts, separator, is_shown);
         }
         self.pattern(source, &mut pattern, true);
     }
@@ -75,7 +83,8 @@ impl<'a> Renderer<'a> {
                 (self.out)(TextPiece::Words(words));
             }
             if let Some(name) = take(rest, VALUE) {
-                source.argument(name).filter(|_| chosen).inspect(|value| self.value(value));
+                let is_shown = self.reader.may_see_argument(&source.id, name);
+                source.argument(name).filter(|_| chosen).inspect(|it| self.value(it, is_shown));
             } else if let Some(name) = take(rest, SELECT) {
                 let mut open = chosen;
                 while let Some(key) = take(rest, VARIANT) {
@@ -91,30 +100,29 @@ impl<'a> Renderer<'a> {
         }
     }
 
-    fn value(&mut self, value: &Argument) {
+    fn value(&mut self, value: &Argument, is_shown: bool) {
         match value {
             Argument::None | Argument::Flag(_) => {}
             Argument::Number(number) => (self.out)(TextPiece::Value(&number.to_string())),
-            Argument::Text(text) => (self.out)(TextPiece::Value(text)),
-            Argument::Message(message) => self.message(message),
+            Argument::Text(text) => self.outside(TextPiece::Value(text), is_shown),
+            Argument::Message(message) => self.message(message, is_shown),
             Argument::List(all) => {
                 let Some((last, others)) = all.split_last() else { return };
-                self.list(others, ", ");
+                self.list(others, ", ", is_shown);
                 if !others.is_empty() {
-                    let and = (self.pattern)(const { ids::list_and.id() });
-                    (self.out)(TextPiece::Words(and.unwrap_or(const { ids::list_and.english() })));
+                    self.words(const { ids::list_and });
                 }
-                self.value(last);
+                self.value(last, is_shown);
             }
         }
     }
 
-    fn list(&mut self, all: &[Argument], separator: &str) {
+    fn list(&mut self, all: &[Argument], separator: &str, is_shown: bool) {
         for (number, one) in all.iter().enumerate() {
             if number > 0 {
                 (self.out)(TextPiece::Words(separator));
             }
-            self.value(one);
+            self.value(one, is_shown);
         }
     }
 }

@@ -92,6 +92,9 @@ pub(super) struct PeerUpdate {
     pub(super) pages: Vec<SocketAddr>,
     /// Sessions that were ended by "Log out", on any node.
     pub(super) logouts: EndedSessions,
+    /// The certificate and key for logins, if the sender has users.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) certificate: Option<String>,
     /// A token that permits one command.
     pub(super) ticket: String,
     /// The result of a command.
@@ -150,6 +153,7 @@ pub(super) async fn answer(web: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8>
     update.names = web.names.peer_report();
     update.pages.clone_from(&latido_platform::thread::lock(&web.own_pages));
     update.logouts = web.logouts.current();
+    update.certificate = web.has_users().then(|| super::tls::shared(web)).flatten();
     update.ticket = web.tokens.issue();
     update.time = now();
     // Bind the reply to the request, so that an older reply cannot be replayed.
@@ -346,6 +350,9 @@ pub(super) fn take(web: &Arc<WebState>, node: &str, mut update: PeerUpdate) {
         tokio::spawn(web.logouts.save());
         // Pass the logouts on: a third node may not reach the node where they happened.
         web.changed();
+    }
+    if let Some(certificate) = update.certificate.take() {
+        super::tls::adopt(web, &certificate);
     }
     let clocks = ClockReading { offset: now() - update.time, booted: booted() };
     let mut events = std::mem::take(&mut update.events);

@@ -34,7 +34,7 @@ pub fn exchange(data: &[u8]) {
     exchange::take(&web, "laptop", update);
     let view = View { status, ..View::of(&web) };
     for language in [Language::English, Language::Spanish] {
-        let text = page::part(&view, language).to_ascii_lowercase();
+        let text = page::part(&view, language.into()).to_ascii_lowercase();
         assert!(!text.contains("<script"), "{text}");
     }
 }

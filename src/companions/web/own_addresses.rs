@@ -1,10 +1,12 @@
-//! The addresses at which this node serves the page whether or not it owns a group.
+//! The addresses at which this node serves the page whether or not it owns a group, and which
+//! clients are on this machine.
 use super::state::WebState;
-use latido_platform::netlink::{NetlinkSocket, Scope};
+use latido_platform::netlink::{Interface, NetlinkSocket, Scope};
 use latido_platform::thread::lock;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::net::TcpStream;
 
 /// Maximum number of fallback addresses per node.
 const ADDRESSES_MAX: usize = 6;
@@ -32,6 +34,27 @@ pub(super) async fn follow(web: Arc<WebState>, listen: Vec<SocketAddr>) {
         web.changed();
         tokio::time::sleep(REFRESH_INTERVAL).await;
     }
+}
+
+/// Whether a connection comes from this machine, or from one of its containers.
+pub(super) fn is_local(stream: &TcpStream) -> bool {
+    let (Ok(from), Ok(to)) = (stream.peer_addr(), stream.local_addr()) else { return false };
+    let from = from.ip().to_canonical();
+    let is_ours = || {
+        let mut netlink = NetlinkSocket::open().ok()?;
+        let own = netlink.addresses().ok()?;
+        let card = own.iter().find(|it| it.address == from || it.subnet_contains(from))?;
+        let is_bridge =
+            |link: &Interface| link.index == card.index && is_container_bridge(&link.name);
+        Some(own.iter().any(|it| it.address == from) || netlink.links().ok()?.iter().any(is_bridge))
+    };
+    from.is_loopback() || from == to.ip().to_canonical() || is_ours() == Some(true)
+}
+
+/// The names that Docker and Podman give to their bridges.
+fn is_container_bridge(name: &str) -> bool {
+    let is_id = |id: &str| id.len() == 12 && id.bytes().all(|it| it.is_ascii_hexdigit());
+    name == "docker0" || name.starts_with("podman") || name.strip_prefix("br-").is_some_and(is_id)
 }
 
 /// Whether a listener accepts connections to this address. `[::]` includes IPv4.

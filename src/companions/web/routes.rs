@@ -13,7 +13,7 @@ use hyper::header::{
     COOKIE, ETAG, HOST, HeaderMap, HeaderName, HeaderValue, IF_NONE_MATCH, LOCATION, SET_COOKIE,
 };
 use hyper::{Method, Request, Response, StatusCode};
-use latido_messages::{Language, Message, msg};
+use latido_messages::{Language, Message, Reader, msg};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -31,11 +31,9 @@ const KEEP_ALIVE: Duration = Duration::from_secs(1);
 const ALIVE: &str = "event: alive\ndata:\n\n";
 /// Minimum interval between page updates.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(50);
-/// A removed user loses access within this time.
-const USERS_MAX_AGE: Duration = Duration::from_secs(30);
-/// A new user or password takes effect within this time.
+/// The age of the users by which an unknown cookie is judged, and an open page.
 const USERS_RETRY_AGE: Duration = Duration::from_secs(1);
-/// Each login attempt rereads the users, but no more often than this.
+/// Each login attempt and each request of a session rereads the users, but no more often than this.
 const USERS_LOGIN_AGE: Duration = Duration::from_millis(10);
 /// A status older than this after a refresh means that the engine is not responding.
 const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(2);
@@ -75,6 +73,8 @@ pub(super) struct HttpPeer {
     pub(super) scope: RouteScope,
     /// Whether the connection uses TLS.
     pub(super) secure: bool,
+    /// Whether it may carry a password or a session: it has TLS, or does not leave this machine.
+    pub(super) is_private: bool,
 }
 
 pub(super) type WebResponse = Response<ResponseBody>;
@@ -89,6 +89,8 @@ struct WebRequest<'a> {
     query: FormFields,
     session: Option<Session>,
     language: Language,
+    /// See [`public_names`].
+    names: Vec<String>,
 }
 
 /// Routes a request.
@@ -114,29 +116,30 @@ pub(super) async fn answer(
             }
         };
     }
-    let session = match cookie(&head.headers, SESSION) {
-        Some(cookie) => match web.session(cookie, USERS_MAX_AGE).await {
-            // Retry with fresher users: one may have been added, or a password changed.
-            None => web.session(cookie, USERS_RETRY_AGE).await,
-            session => session,
-        },
-        None => None,
+    let session = match cookie(&head.headers, SESSION).filter(|_| peer.is_private) {
+        // Only a cookie that was valid a moment ago is worth reading the users again.
+        Some(cookie) if web.session(cookie, USERS_RETRY_AGE).await.is_some() => {
+            web.session(cookie, USERS_LOGIN_AGE).await
+        }
+        _ => None,
     };
     let origin = RequestOrigin::of(&head.headers, head.version, peer.port);
     let accepted = head.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
     let language = page::choose_language(query.get("lang").map(String::as_str), accepted);
     if path == "/login" {
         // The login page shows a notice if there are no users.
-        web.users(USERS_RETRY_AGE).await;
+        web.users(USERS_LOGIN_AGE).await;
     }
-    let parsed = WebRequest { web, peer, head: head.headers, origin, query, session, language };
-    match (head.method, path.as_str()) {
+    let (head, method, names) = (head.headers, head.method, public_names(web));
+    let parsed = WebRequest { web, peer, head, origin, query, session, language, names };
+    match (method, path.as_str()) {
         (Method::GET | Method::HEAD, "/metrics") if scope.metrics && !parsed.denies_metrics() => {
             web.refresh().await;
             parsed.metrics().await
         }
         (Method::GET | Method::HEAD, "/health") if scope.health => parsed.health().await,
         _ if !scope.page => parsed.not_served(&path),
+        (_, "/login") if !peer.is_private && web.has_users() => parsed.lead_to_tls(),
         (Method::GET | Method::HEAD, path) => parsed.get(path).await,
         (Method::POST, path) => match read(body, FORM_MAX).await {
             Some(body) => parsed.post(path, form(&body)).await,
@@ -151,12 +154,27 @@ impl WebRequest<'_> {
         view(self.web, self.session.as_ref())
     }
 
+    fn reader(&self) -> Reader<'_> {
+        reader(self.language, self.session.as_ref(), &self.names)
+    }
+
+    /// The answer to a login over plain HTTP from another machine. A password is not looked at.
+    fn lead_to_tls(&self) -> WebResponse {
+        match self.head.get(HOST).and_then(|value| value.to_str().ok()) {
+            Some(host) if !self.origin.is_proxied => {
+                self.redirect(&format!("https://{host}/login"))
+            }
+            // A redirection would lead to the same proxy again.
+            _ => self.refuse(StatusCode::FORBIDDEN, &msg!(web_login_needs_tls)),
+        }
+    }
+
     async fn get(&self, path: &str) -> WebResponse {
         match path {
             "/style.css" => self.file("text/css; charset=utf-8", page::STYLE),
             "/page.js" => self.file("text/javascript; charset=utf-8", page::SCRIPT),
             "/login" => {
-                let text = page::login(&self.view(), self.language, None);
+                let text = page::login(&self.view(), self.reader(), None);
                 let mut answer = self.html(StatusCode::OK, text);
                 self.set_cookie(&mut answer, SAME_SITE, "1");
                 answer
@@ -165,12 +183,14 @@ impl WebRequest<'_> {
             "/" => {
                 self.web.refresh().await;
                 let view = View { balance: balance::report(self.web).await, ..self.view() };
-                self.html(StatusCode::OK, page::whole(&view, self.language))
+                self.html(StatusCode::OK, page::whole(&view, self.reader()))
             }
             "/watches" if self.web.settings.watches => {
                 let (view, known) = (self.view(), watches::overview(self.web).await);
                 let page = WatchesPage { view: &view, known: &known, filter: &self.filter() };
-                self.html(StatusCode::OK, page.whole(self.language))
+                let names = [&self.names[..], &page.hosts()].concat();
+                let reader = reader(self.language, self.session.as_ref(), &names);
+                self.html(StatusCode::OK, page.whole(reader))
             }
             "/follow" => self.follow(),
             _ => self.refuse(StatusCode::NOT_FOUND, &msg!(web_no_such_page)),
@@ -198,7 +218,10 @@ impl WebRequest<'_> {
     async fn health(&self) -> WebResponse {
         self.web.refresh().await;
         let problems = match self.web.status().filter(|(_, age)| *age < UNRESPONSIVE_AFTER) {
-            Some((report, _)) => page::health_problems(&report),
+            Some((report, _)) => {
+                let reader = reader(Language::English, self.session.as_ref(), &self.names);
+                page::health_problems(&report).iter().map(|it| it.render(reader)).collect()
+            }
             None => vec!["the engine is not responding".to_owned()],
         };
         let (status, text) = match problems.is_empty() {
@@ -234,18 +257,21 @@ impl WebRequest<'_> {
             loop {
                 // End the stream after a logout, or when the user is removed.
                 if let Some(key) = &key
-                    && web.session(key, USERS_MAX_AGE).await.is_none()
+                    && web.session(key, USERS_RETRY_AGE).await.is_none()
                 {
                     return;
                 }
-                let view = view(&web, session.as_ref());
+                let (view, names) = (view(&web, session.as_ref()), public_names(&web));
                 let part = match &filter {
-                    None => {
-                        page::part(&View { balance: balance::report(&web).await, ..view }, language)
-                    }
+                    None => page::part(
+                        &View { balance: balance::report(&web).await, ..view },
+                        reader(language, session.as_ref(), &names),
+                    ),
                     Some(filter) => {
                         let known = watches::overview(&web).await;
-                        WatchesPage { view: &view, known: &known, filter }.part(language)
+                        let page = WatchesPage { view: &view, known: &known, filter };
+                        let names = [names, page.hosts()].concat();
+                        page.part(reader(language, session.as_ref(), &names))
                     }
                 };
                 let piece = if part == last { ALIVE.to_owned() } else { event(&part) };
@@ -272,7 +298,7 @@ impl WebRequest<'_> {
             return self.refuse(StatusCode::FORBIDDEN, &msg!(web_foreign_form));
         }
         let get = |name: &str| form.get(name).cloned().unwrap_or_default();
-        if path == "/login" {
+        if path == "/login" && self.peer.is_private {
             return self.log_in(get("user"), get("password")).await;
         }
         let Some(session) = &self.session else { return self.redirect("/login") };
@@ -315,7 +341,7 @@ impl WebRequest<'_> {
                 }
             }
             "/ask" => {
-                let text = page::confirm(&self.view(), self.language, &action);
+                let text = page::confirm(&self.view(), self.reader(), &action);
                 self.html(StatusCode::OK, text)
             }
             "/do" => match commands::execute(self.web, &session.user, &action).await {
@@ -356,7 +382,7 @@ impl WebRequest<'_> {
                 msg!(page_login_too_many, seconds = left.as_secs().max(1)),
             ),
         };
-        self.html(status, page::login(&self.view(), self.language, Some(&why)))
+        self.html(status, page::login(&self.view(), self.reader(), Some(&why)))
     }
 
     fn set_cookie(&self, answer: &mut WebResponse, name: &str, value: &str) {
@@ -402,7 +428,7 @@ impl WebRequest<'_> {
 
     fn refuse(&self, status: StatusCode, why: &Message) -> WebResponse {
         let title = &msg!(web_refused, status = status.as_u16());
-        self.html(status, page::message(self.language, title, why))
+        self.html(status, page::message(self.reader(), title, why))
     }
 
     /// The response where the page is not served: a certificate error, a redirect to HTTPS, or 404.
@@ -432,6 +458,15 @@ fn view(web: &WebState, session: Option<&Session>) -> View {
         (view.user, view.token) = (Some(session.user.clone()), session.token.clone());
     }
     view
+}
+
+fn reader<'a>(language: Language, session: Option<&Session>, names: &'a [String]) -> Reader<'a> {
+    if session.is_some() { language.into() } else { Reader::visitor(language, names) }
+}
+
+/// The names that a visitor may see wherever they occur.
+fn public_names(web: &WebState) -> Vec<String> {
+    web.status().map_or_else(Vec::new, |(report, _)| page::public_names(&report))
 }
 
 /// Formats a server-sent event, with one `data:` field per line.

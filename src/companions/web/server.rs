@@ -180,11 +180,15 @@ async fn handle(
     let usable = !by_tls || web.certificate.is_usable();
     let scope = RouteScope { page: scope.page && usable, ..scope };
     let port = stream.local_addr().map_or(PAGE_PORT, |own| own.port());
-    let peer = HttpPeer { from, port, scope, secure: false };
-    match web.certificate.acceptor().filter(|_| scope.health || scope.metrics) {
-        Some(tls) if first[0] == HANDSHAKE => {
+    let allows_cleartext = web.settings.web.page.as_ref().is_some_and(|it| it.allows_cleartext);
+    let is_private = allows_cleartext || scope.page && own_addresses::is_local(&stream);
+    let peer = HttpPeer { from, port, scope, secure: false, is_private };
+    let wants_tls = first[0] == HANDSHAKE && (scope.health || scope.metrics);
+    match wants_tls.then(|| tls::acceptor(&web)).flatten() {
+        Some(tls) => {
             if let Ok(Ok(stream)) = timeout(TIMEOUT, tls.accept(stream)).await {
-                answer(web, stream, permit, HttpPeer { secure: true, ..peer }).await;
+                answer(web, stream, permit, HttpPeer { secure: true, is_private: true, ..peer })
+                    .await;
             }
         }
         // Peers may use plain HTTP, because their messages are already encrypted.

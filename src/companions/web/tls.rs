@@ -1,16 +1,18 @@
 //! TLS for the status page, with a configured certificate that is reloaded on renewal, or a
-//! self-signed one created at the first start.
+//! self-signed one. With `tls = true` each node has its own. Otherwise only logins need one, and
+//! the nodes share it, so that a browser does not ask again after each move of the address.
 use super::state::WebState;
 use super::view::now;
 use latido_api::WebReport;
-use latido_config::Tls;
+use latido_config::{Durability, Tls, replace_file};
 use latido_messages::{Message, msg};
 use latido_platform::calendar::Calendar;
+use latido_platform::seal::{SealKeys, to_hex};
 use latido_platform::thread::lock;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use std::os::unix::fs::OpenOptionsExt;
+use sha2::{Digest, Sha256};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
@@ -24,6 +26,8 @@ const RELOAD: Duration = Duration::from_secs(4);
 const SUBJECT: &str = "certificate";
 /// The file of the self-signed certificate, in the web companion's directory.
 const OWN: &str = "page.pem";
+/// The same for the one that the nodes share.
+const SHARED: &str = "login.pem";
 
 /// The crypto provider for all TLS connections of this process.
 #[expect(deprecated, reason = "the alternative supports fewer targets and is twice as large")]
@@ -72,21 +76,21 @@ struct LoadedCertificate {
 
 /// The certificate in use.
 #[derive(Default)]
-pub(super) struct PageCertificate(Mutex<Option<LoadedCertificate>>);
+pub(super) struct PageCertificate {
+    loaded: Mutex<Option<LoadedCertificate>>,
+    /// The text of [`SHARED`], once it is needed.
+    shared: Mutex<Option<String>>,
+}
 
 impl PageCertificate {
-    pub(super) fn acceptor(&self) -> Option<TlsAcceptor> {
-        lock(&self.0).as_ref().map(|loaded| loaded.acceptor.clone())
-    }
-
     /// Whether the page may be served with the loaded certificate.
     pub(super) fn is_usable(&self) -> bool {
-        lock(&self.0).as_ref().is_some_and(|loaded| !loaded.is_fallback)
+        lock(&self.loaded).as_ref().is_some_and(|loaded| !loaded.is_fallback)
     }
 
     /// When the configured certificate expires, in seconds since 1970.
     pub(super) fn expires(&self) -> Option<i64> {
-        lock(&self.0).as_ref()?.expires
+        lock(&self.loaded).as_ref()?.expires
     }
 
     /// Switches to these files, unless they are invalid, or expired while the current ones are not.
@@ -96,14 +100,66 @@ impl PageCertificate {
         if new.expires.is_some_and(is_over) && self.expires().is_some_and(|old| !is_over(old)) {
             return Err(msg!(web_certificate_outdated));
         }
-        *lock(&self.0) = Some(new);
+        *lock(&self.loaded) = Some(new);
         Ok(())
     }
 
     fn use_own(&self, settings: &WebReport, is_fallback: bool) -> Result<(), Message> {
-        let own = PemFiles(own(&settings.place, &settings.nodes)).load()?;
-        *lock(&self.0) = Some(LoadedCertificate { expires: None, is_fallback, ..own });
+        self.use_self_signed(
+            &self_signed(&settings.place.join(OWN), &settings.nodes, "")?,
+            is_fallback,
+        )
+    }
+
+    fn use_self_signed(&self, text: &str, is_fallback: bool) -> Result<(), Message> {
+        let own = PemFiles(Ok((text.to_owned(), text.to_owned()))).load()?;
+        *lock(&self.loaded) = Some(LoadedCertificate { expires: None, is_fallback, ..own });
         Ok(())
+    }
+}
+
+/// The acceptor for a client that begins with TLS.
+pub(super) fn acceptor(web: &WebState) -> Option<TlsAcceptor> {
+    shared(web);
+    lock(&web.certificate.loaded).as_ref().map(|loaded| loaded.acceptor.clone())
+}
+
+/// The certificate and key for logins, unless `tls` is set. It is made at first use.
+pub(super) fn shared(web: &WebState) -> Option<String> {
+    let WebReport { web: config, place, nodes, .. } = &web.settings;
+    config.page.as_ref().filter(|page| page.tls.is_none() && !page.allows_cleartext)?;
+    let mut shared = lock(&web.certificate.shared);
+    let (keys, path) = (web.keys(), place.join(SHARED));
+    if shared.as_ref().is_none_or(|text| is_retired(text, &keys)) {
+        if std::fs::read_to_string(&path).is_ok_and(|text| is_retired(&text, &keys)) {
+            std::fs::remove_file(&path).ok()?;
+        }
+        let text = self_signed(&path, nodes, &key_mark(&keys.first()?.1)).ok()?;
+        web.certificate.use_self_signed(&text, false).ok()?;
+        *shared = Some(text);
+    }
+    shared.clone()
+}
+
+/// Names the cluster key under which a certificate was made.
+fn key_mark(key: &[u8; 32]) -> String {
+    format!(" under {}", to_hex(&Sha256::digest(key)[..8]))
+}
+
+/// Whether that key is no longer accepted. Whoever had it may have the certificate's key too.
+fn is_retired(text: &str, keys: &SealKeys) -> bool {
+    !keys.iter().any(|(_, key)| text.contains(&key_mark(key)))
+}
+
+/// Takes a peer's certificate for logins if it is the older one, which browsers may know.
+pub(super) fn adopt(web: &WebState, theirs: &str) {
+    // The text begins with the time of its making.
+    if shared(web).is_some_and(|own| *theirs < *own)
+        && !is_retired(theirs, &web.keys())
+        && web.certificate.use_self_signed(theirs, false).is_ok()
+    {
+        *lock(&web.certificate.shared) = Some(theirs.to_owned());
+        save(&web.settings.place.join(SHARED), theirs);
     }
 }
 
@@ -199,24 +255,23 @@ pub fn certificate_problem(certificate: &Path, key: &Path) -> Option<[Message; 2
     }
 }
 
-/// The self-signed certificate and its key; browsers ask once whether to trust it.
-fn own(place: &Path, nodes: &[String]) -> Result<(String, String), Message> {
-    let path = place.join(OWN);
-    if let Ok(text) = std::fs::read_to_string(&path) {
-        return Ok((text.clone(), text));
+/// A self-signed certificate and its key; browsers ask once whether to trust it.
+fn self_signed(path: &Path, nodes: &[String], remark: &str) -> Result<String, Message> {
+    let is_whole = |text: &String| PemFiles(Ok((text.clone(), text.clone()))).load().is_ok();
+    if let Some(text) = std::fs::read_to_string(path).ok().filter(is_whole) {
+        return Ok(text);
     }
     let made = rcgen::generate_simple_self_signed(nodes.to_vec());
     let made = made.map_err(|error| error.to_string())?;
-    let text = made.cert.pem() + &made.signing_key.serialize_pem();
-    let mut options = std::fs::OpenOptions::new();
-    let file = options.write(true).create(true).truncate(true).mode(0o600).open(&path);
-    if let Err(error) =
-        file.and_then(|mut file| std::io::Write::write_all(&mut file, text.as_bytes()))
-    {
-        println!(
-            "cannot write {}: {error}; the page's certificate will change at each start",
-            path.display()
-        );
+    let (certificate, key) = (made.cert.pem(), made.signing_key.serialize_pem());
+    let text = format!("Made at {:012}{remark}\n{certificate}{key}", now() as u64);
+    save(path, &text);
+    Ok(text)
+}
+
+fn save(path: &Path, text: &str) {
+    if let Err(error) = replace_file(path, text.as_bytes(), 0o600, Durability::PowerCut) {
+        let path = path.display();
+        println!("cannot write {path}: {error}; the page's certificate will change at each start");
     }
-    Ok((text.clone(), text))
 }

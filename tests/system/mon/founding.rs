@@ -181,7 +181,7 @@ fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
 /// down.
 fn look_and_acknowledge(site: &Site) {
     add_user(&site.scene, "ana", "correct horse");
-    let (jar, at) = (site.shared.0.join("cookies").display().to_string(), web::ADDRESS);
+    let (jar, at) = (site.shared.0.join("cookies").display().to_string(), web::SECURE);
     let login =
         ["--cookie-jar", &jar, &format!("{at}/login"), "--data", "user=ana&password=correct+horse"];
     assert_eq!(curl(&site.scene, &login).status, 303);

@@ -4,7 +4,7 @@ import { launch, obstacles } from './browser.mjs';
 
 const [address, user, password, group, node] = process.argv.slice(2);
 const browser = await launch();
-const page = await (await browser.newContext({ locale: 'en-GB' })).newPage();
+const page = await (await browser.newContext({ locale: 'en-GB', ignoreHTTPSErrors: true })).newPage();
 await page.goto(address);
 
 // What has the focus, by its words, and whether one can see that it has it.

@@ -1,5 +1,5 @@
 //! Access control of the page, tested with a non-graphical client.
-use super::scene::{ADDRESS, Reply, add_user, curl, pair, until};
+use super::scene::{ADDRESS, Reply, SECURE, add_user, curl, pair, until};
 
 const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\n";
 
@@ -19,16 +19,16 @@ fn a_user_moves_a_group_and_stays_logged_in_on_the_other_node() {
     assert!(token(&reply.body).is_none(), "nobody has logged in: {}", reply.body);
 
     let jar = scene.lab.dir().join("cookies").display().to_string();
-    let login = format!("{ADDRESS}/login");
+    let login = format!("{SECURE}/login");
     let form = ["--data", "user=ana", "--data-urlencode", "password=correct horse"];
     let reply = curl(&scene, &[&["--cookie-jar", &jar, &login], &form[..]].concat());
     assert_eq!(reply.status, 303, "{reply:?}");
-    for word in ["HttpOnly", "SameSite=Strict"] {
+    for word in ["HttpOnly", "Secure", "SameSite=Strict"] {
         assert!(reply.head.contains(word), "{}", reply.head);
     }
-    let page = || curl(&scene, &["--cookie", &jar, ADDRESS]);
+    let page = || curl(&scene, &["--cookie", &jar, SECURE]);
     let proof = token(&page().body).expect("a form");
-    let (act, proof) = (format!("{ADDRESS}/do"), format!("token={proof}"));
+    let (act, proof) = (format!("{SECURE}/do"), format!("token={proof}"));
     let act = |more: &[&str]| -> Reply {
         let usual = ["--cookie", &jar, &act, "--data", "do=standby", "--data", "group=web"];
         curl(&scene, &[&usual[..], more].concat())
@@ -43,12 +43,12 @@ fn a_user_moves_a_group_and_stays_logged_in_on_the_other_node() {
     assert!(events.contains("ana (page): switchover web"), "{events}");
 
     // Now the other node answers at this address.
-    until(&scene, &["--cookie", &jar, ADDRESS], "ana is in there, too", |reply| {
+    until(&scene, &["--cookie", &jar, SECURE], "ana is in there, too", |reply| {
         token(&reply.body).is_some()
     });
     // A command for the node that does not serve the page.
     let proof = format!("token={}", token(&page().body).expect("a form"));
-    let back = format!("{ADDRESS}/do");
+    let back = format!("{SECURE}/do");
     let form = ["--data", "do=takeover", "--data", "group=web", "--data", "node=pi"];
     let reply = scene.wait("the desks know each other", || {
         let words = [&["--cookie", &jar, &back, "--data", &proof], &form[..]].concat();
@@ -62,7 +62,7 @@ fn a_user_moves_a_group_and_stays_logged_in_on_the_other_node() {
 fn a_user_restarts_and_clears_a_resource_from_the_other_node() {
     let scene = pair(PAGE);
     add_user(&scene, "ana", "correct horse");
-    let (page, jar) = ("http://10.77.0.2:7694", scene.lab.dir().join("cookies"));
+    let (page, jar) = ("https://10.77.0.2:7694", scene.lab.dir().join("cookies"));
     let (login, jar) = (format!("{page}/login"), jar.display().to_string());
     let form = ["--cookie-jar", &jar, &login, "--data", "user=ana&password=correct+horse"];
     until(&scene, &form, "a login", |reply| reply.status == 303);

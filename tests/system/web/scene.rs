@@ -6,6 +6,8 @@ use std::process::{Command, Stdio};
 
 /// The page's URL at the group's address.
 pub(crate) const ADDRESS: &str = "http://10.77.0.100:7694";
+/// The same, for a login.
+pub(crate) const SECURE: &str = "https://10.77.0.100:7694";
 
 /// A running pair with these additional tables. `pi` owns the group.
 pub(crate) fn pair(tables: &str) -> Scene {
@@ -30,6 +32,7 @@ pub(crate) fn curl(scene: &Scene, words: &[&str]) -> Reply {
     let output = scene.lab.client(CLIENT).run(move || {
         let usual = [
             "--disable",
+            "--insecure",
             "--silent",
             "--show-error",
             "--include",

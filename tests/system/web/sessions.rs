@@ -1,11 +1,12 @@
-//! Logging out, and logging in through the real nginx and Caddy as docs/page.md configures them.
+//! Logging out, and logging in: over TLS, and through the real nginx and Caddy as docs/page.md
+//! configures them.
 use super::page::token;
 use super::scene::{Reply, add_user, curl, pair, until};
 use crate::world::{SOON, Scene};
 
 const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\nlogin = true\n";
 const LOGIN: &str = "user=ana&password=correct+horse";
-const NODES: [&str; 2] = ["http://10.77.0.1:7694", "http://10.77.0.2:7694"];
+const NODES: [&str; 2] = ["https://10.77.0.1:7694", "https://10.77.0.2:7694"];
 
 /// The cookie that a reply sets, as a browser sends it back.
 fn cookie(reply: &Reply) -> String {
@@ -61,6 +62,41 @@ fn a_logout_ends_the_session_on_all_nodes_permanently() {
     scene.boot("laptop");
     until(&scene, &["--cookie", &other, NODES[1]], "the page", |reply| reply.status == 200);
     assert!(!opens(NODES[1], &ended) && !opens(NODES[1], &missed));
+}
+
+#[test]
+fn a_password_is_taken_only_over_tls_and_its_change_ends_the_session_at_once() {
+    let scene = pair(PAGE);
+    add_user(&scene, "ana", "correct horse");
+    let (session, plain) = (log_in(&scene, NODES[0]), NODES[0].replace("https", "http"));
+    let posted = curl(&scene, &[&format!("{plain}/login"), "--data", LOGIN]);
+    let head = posted.head.to_lowercase();
+    assert!(head.contains(&format!("location: {}/login", NODES[0])), "{head}");
+    assert!(!head.contains("set-cookie"), "{head}");
+    assert_eq!(curl(&scene, &["--cookie", &session, &plain]).status, 303);
+    let proxied = ["-H", "X-Forwarded-Proto: https", &format!("{plain}/login")];
+    assert!(curl(&scene, &proxied).body.contains("tls = false"));
+
+    let certificate = |page: &str| {
+        let reply = curl(&scene, &["--write-out", "%{certs}", &format!("{page}/health")]);
+        reply.body.split_once("-----BEGIN").map(|(_, it)| it.to_owned())
+    };
+    let is_shared =
+        || certificate(NODES[0]).filter(|it| Some(it) == certificate(NODES[1]).as_ref());
+    scene.wait("one certificate on both nodes", is_shared);
+
+    assert_eq!(curl(&scene, &["--cookie", &session, NODES[0]]).status, 200);
+    add_user(&scene, "ana", "another horse");
+    assert_eq!(curl(&scene, &["--cookie", &session, NODES[0]]).status, 303);
+}
+
+#[test]
+fn a_key_accepts_passwords_in_cleartext() {
+    let scene = pair(&format!("{PAGE}tls = false\n"));
+    add_user(&scene, "ana", "correct horse");
+    let plain = NODES[0].replace("https", "http");
+    let session = log_in(&scene, &plain);
+    assert_eq!(curl(&scene, &["--cookie", &session, &plain]).status, 200);
 }
 
 /// The manual's code block in this language.

@@ -80,7 +80,7 @@ fn many_untrusted_clients_cost_no_heartbeat_and_little_memory() {
     until(&scene, &[ADDRESS], "the page again", |reply| reply.status == 200);
 
     // Send wrong passwords as fast as possible.
-    let login = format!("{ADDRESS}/login");
+    let login = format!("{}/login", super::scene::SECURE);
     let wrong = ["--data", "user=ana", "--data", "password=guessed", login.as_str()];
     let replies: Vec<u16> = (0..30).map(|_| curl(&scene, &wrong).status).collect();
     assert!(replies.contains(&429) && !replies.contains(&303), "{replies:?}");

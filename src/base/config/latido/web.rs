@@ -41,9 +41,10 @@ fn page(document: &TomlTable, report: &mut Diagnostics) -> Option<Page> {
     let table = document.table("page", "[page]", report)?;
     table.only(keys_of("[page]"), report);
     let given = (path(&table, "certificate", report), path(&table, "key", report));
+    let wanted = table.boolean("tls", report);
     let tls = match given {
         (Some(certificate), Some(key)) => Some(Tls::Given { certificate, key }),
-        (None, None) => (table.boolean("tls", report) == Some(true)).then_some(Tls::Own),
+        (None, None) => (wanted == Some(true)).then_some(Tls::Own),
         _ => {
             let fix = "set both: `certificate = \"/etc/ssl/page.pem\"` and `key = …`";
             report.error(table.at, "`certificate` and `key` must be set together", fix);
@@ -56,6 +57,7 @@ fn page(document: &TomlTable, report: &mut Diagnostics) -> Option<Page> {
         login: table.boolean("login", report).unwrap_or(false),
         users: path(&table, "users", report).unwrap_or_else(|| Page::USERS.into()),
         tls,
+        allows_cleartext: wanted == Some(false),
         nodes: nodes.into_iter().map(|node| node.value).collect(),
     })
 }

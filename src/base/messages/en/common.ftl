@@ -7,3 +7,4 @@ span-days = { $days ->
         [one] 1 day
        *[other] { $days } days
     }
+hidden-from-visitors = [log in to see]

@@ -26,3 +26,4 @@ span-days = { $days ->
         [one] 1 día
        *[other] { $days } días
     }
+hidden-from-visitors = [inicie sesión para verlo]

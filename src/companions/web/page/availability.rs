@@ -3,7 +3,7 @@ use super::html::render_message;
 use super::times;
 use crate::view::{GroupUptime, View};
 use latido_api::history::{Day, Outage};
-use latido_messages::{Language, Message, msg};
+use latido_messages::{Message, Reader, msg};
 use maud::{Markup, html};
 
 /// Maximum number of outages listed.
@@ -13,60 +13,60 @@ const DAY: f64 = 86_400.0;
 const WIDTH: usize = 4;
 const HEIGHT: f64 = 20.0;
 
-pub(super) fn section(view: &View, language: Language) -> Markup {
+pub(super) fn section(view: &View, reader: Reader<'_>) -> Markup {
     html! { section.days {
-        h2 { (say!(language, page_past)) }
+        h2 { (say!(reader, page_past)) }
         @for (number, served) in view.served.iter().enumerate() {
             div.past {
                 h3 { (served.group) }
-                p { (figures(view, language, served)) }
-                (bar(served, language))
-                (outages(view, language, served, number))
+                p { (figures(view, reader, served)) }
+                (bar(served, reader))
+                (outages(view, reader, served, number))
             }
         }
         @if let Some(first) = view.served.first().and_then(|served| served.days.first()) {
             p.axis {
-                span { (times::date(first.span.from, view.now, language)) } " "
-                span { (say!(language, page_today)) }
+                span { (times::date(first.span.from, view.now, reader)) } " "
+                span { (say!(reader, page_today)) }
             }
         }
     } }
 }
 
-fn figures(view: &View, language: Language, served: &GroupUptime) -> Markup {
+fn figures(view: &View, reader: Reader<'_>, served: &GroupUptime) -> Markup {
     let Some(ratio) = served.whole.ratio() else {
-        return html! { (say!(language, page_nothing_known)) };
+        return html! { (say!(reader, page_nothing_known)) };
     };
     let known = served.whole.known;
     if known.seconds() < DAY {
         // Show just the start of the known period: a percentage over less than a day would mislead.
-        let moment = times::moment(known.from, view.now, language);
-        return html! { (say!(language, page_known_since, time = moment)) };
+        let moment = times::moment(known.from, view.now, reader);
+        return html! { (say!(reader, page_known_since, time = moment)) };
     }
     html! {
-        b { (times::percent(ratio, language)) }
+        b { (times::percent(ratio, reader)) }
         @if let Some(objective) = served.objective {
-            @let percent = times::percent(objective.0, language);
+            @let percent = times::percent(objective.0, reader);
             ", "
             @if served.whole.reaches(objective) == Some(false) {
-                (say!(language, page_objective_missed, percent))
+                (say!(reader, page_objective_missed, percent))
             } @else {
-                (say!(language, page_objective, percent))
+                (say!(reader, page_objective, percent))
             }
         }
         @if known.from > served.days.first().map_or(0.0, |day| day.span.to) {
-            @let time = times::date(known.from, view.now, language);
-            ", " (say!(language, page_known_since, time))
+            @let time = times::date(known.from, view.now, reader);
+            ", " (say!(reader, page_known_since, time))
         }
     }
 }
 
 /// One tick per day. A day with downtime has a bar whose height shows the duration, and which is
 /// narrow if all of it was planned.
-fn bar(served: &GroupUptime, language: Language) -> Markup {
+fn bar(served: &GroupUptime, reader: Reader<'_>) -> Markup {
     let is_down = |day: &&Day| day.planned + day.unplanned >= 0.05;
     let down = served.days.iter().filter(is_down).count();
-    let text = say!(language, page_bar_text, group = served.group, days = down);
+    let text = say!(reader, page_bar_text, group = served.group, days = down);
     let wide = served.days.len() * WIDTH;
     let size = format!("0 0 {wide} {HEIGHT}");
     let unknown = served.days.iter().take_while(|day| day.known <= 0.0).count() * WIDTH;
@@ -89,17 +89,17 @@ fn bar(served: &GroupUptime, language: Language) -> Markup {
     } }
 }
 
-fn outages(view: &View, language: Language, served: &GroupUptime, number: usize) -> Markup {
+fn outages(view: &View, reader: Reader<'_>, served: &GroupUptime, number: usize) -> Markup {
     let all = &served.whole.outages;
     let down = served.whole.down(true) + served.whole.down(false);
     html! { @if !all.is_empty() { details id={ "o" (number) } {
-        summary { (say!(language, page_interrupted, length = times::length(down, language))) }
+        summary { (say!(reader, page_interrupted, length = times::length(down, reader))) }
         ul.parts { @for outage in all.iter().rev().take(OUTAGES) { li {
-            (times::moment(outage.span.from, view.now, language)) ": "
-            b { (times::length(outage.span.seconds(), language)) } ", "
-            (render_message(&why(outage), language))
-            @if outage.planned { ", " (say!(language, page_planned)) }
-            @if outage.lasts { ", " (say!(language, page_lasts)) }
+            (times::moment(outage.span.from, view.now, reader)) ": "
+            b { (times::length(outage.span.seconds(), reader)) } ", "
+            (render_message(&why(outage), reader))
+            @if outage.planned { ", " (say!(reader, page_planned)) }
+            @if outage.lasts { ", " (say!(reader, page_lasts)) }
         } } }
     } } }
 }

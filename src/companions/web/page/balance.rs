@@ -2,7 +2,7 @@
 use super::html::render_message;
 use crate::view::View;
 use latido_api::balance::{BalanceReport, RealServerReport, RealServerState, VirtualServiceReport};
-use latido_messages::{Language, msg};
+use latido_messages::{Reader, msg};
 use maud::{Markup, html};
 
 /// Maximum number of services listed. An open page is sent again at every change.
@@ -30,7 +30,7 @@ fn rank(server: &RealServerReport) -> ServerRank {
     }
 }
 
-pub(super) fn section(view: &View, language: Language) -> Markup {
+pub(super) fn section(view: &View, reader: Reader<'_>) -> Markup {
     let Some(report) = view.balance.as_deref().filter(|it| !it.services.is_empty()) else {
         return html! {};
     };
@@ -38,9 +38,9 @@ pub(super) fn section(view: &View, language: Language) -> Markup {
     services.sort_by_key(|it| (it.available > 0, it.servers.iter().map(rank).min()));
     services.truncate(SERVICES_MAX);
     html! { section.balance {
-        h2 { (say!(language, page_balance)) }
-        @for one in &services { (service(report, one, SERVERS_MAX / services.len(), language)) }
-        (omitted(report.services.len() - services.len(), language))
+        h2 { (say!(reader, page_balance)) }
+        @for one in &services { (service(report, one, SERVERS_MAX / services.len(), reader)) }
+        (omitted(report.services.len() - services.len(), reader))
     } }
 }
 
@@ -48,7 +48,7 @@ fn service(
     report: &BalanceReport,
     service: &VirtualServiceReport,
     most: usize,
-    language: Language,
+    reader: Reader<'_>,
 ) -> Markup {
     let VirtualServiceReport { name, group, available, director, .. } = service;
     let mut servers: Vec<_> = service.servers.iter().collect();
@@ -59,22 +59,22 @@ fn service(
     let (visible, folded) = servers.split_at(unusual.min(VISIBLE_MAX));
     let list = |servers: &[&RealServerReport]| {
         html! {
-            ul.parts { @for one in servers { (server(report, one, *director, language)) } }
+            ul.parts { @for one in servers { (server(report, one, *director, reader)) } }
         }
     };
     // The id keeps a list expanded when the order of the services changes.
     html! { div id={ "balance:" (name.replace(' ', "-")) } {
         h3 { (name) " " span.soft { (group) } }
-        p.bad[*available == 0] { (say!(language, page_balance_available, available, count)) }
+        p.bad[*available == 0] { (say!(reader, page_balance_available, available, count)) }
         @if !visible.is_empty() { (list(visible)) }
         @if !folded.is_empty() {
             details id={ "servers:" (name.replace(' ', "-")) } {
-                summary { (say!(language, page_balance_servers, more = !visible.is_empty())) }
+                summary { (say!(reader, page_balance_servers, more = !visible.is_empty())) }
                 @if !director {
-                    p.soft { (say!(language, page_balance_standby, node = report.node)) }
+                    p.soft { (say!(reader, page_balance_standby, node = report.node)) }
                 }
                 (list(folded))
-                (omitted(service.servers.len() - servers.len(), language))
+                (omitted(service.servers.len() - servers.len(), reader))
             }
         }
     } }
@@ -84,24 +84,24 @@ fn server(
     report: &BalanceReport,
     server: &RealServerReport,
     is_director: bool,
-    language: Language,
+    reader: Reader<'_>,
 ) -> Markup {
     let RealServerReport { address, state, weight, active, inactive, why, .. } = server;
     let rank = rank(server);
     let state = if rank == ServerRank::ActiveFallback { "serving" } else { state.as_str() };
     html! { li.bad[rank == ServerRank::Down] {
-        b { (address) } " " (say!(language, page_balance_state, state))
+        b { (address) } " " (say!(reader, page_balance_state, state))
         @if rank != ServerRank::Normal && !why.is_empty() {
-            ": " (render_message(&report.messages.get(why), language))
+            ": " (render_message(&report.messages.get(why), reader))
         }
         @if is_director && (rank != ServerRank::Down || *active > 0) {
-            p.soft { (say!(language, page_balance_load, weight, active, inactive)) }
+            p.soft { (say!(reader, page_balance_load, weight, active, inactive)) }
         }
     } }
 }
 
-fn omitted(count: usize, language: Language) -> Markup {
+fn omitted(count: usize, reader: Reader<'_>) -> Markup {
     html! {
-        @if count > 0 { p.soft { (render_message(&msg!(page_balance_omitted, count), language)) } }
+        @if count > 0 { p.soft { (render_message(&msg!(page_balance_omitted, count), reader)) } }
     }
 }

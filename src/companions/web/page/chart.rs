@@ -1,6 +1,6 @@
 //! Response times as a small chart: one bar per check, the newest on the right.
 use super::times;
-use latido_messages::Language;
+use latido_messages::Reader;
 use maud::{Markup, html};
 
 /// Number of results shown.
@@ -10,7 +10,7 @@ const HEIGHT: u64 = 20;
 
 /// The chart and the latest response time. `times_us`: oldest first, `None` for a failure. Other
 /// bars reach at most three quarters of the height, so failures stand out even without colour.
-pub(super) fn response_times(times_us: &[Option<u32>], language: Language) -> Markup {
+pub(super) fn response_times(times_us: &[Option<u32>], reader: Reader<'_>) -> Markup {
     let shown = &times_us[times_us.len().saturating_sub(BARS)..];
     let Some(last) = shown.last() else { return html! {} };
     let slowest = shown.iter().flatten().max().copied();
@@ -24,11 +24,11 @@ pub(super) fn response_times(times_us: &[Option<u32>], language: Language) -> Ma
         };
         path.push_str(&format!("M{left} {HEIGHT}h2v-{high}h-2z"));
     }
-    let length = |us: u32| times::length(f64::from(us.max(1000)) / 1e6, language);
+    let length = |us: u32| times::length(f64::from(us.max(1000)) / 1e6, reader);
     let (count, failed) = (shown.len(), shown.iter().filter(|time| time.is_none()).count());
     let text = match slowest {
-        Some(us) => say!(language, page_chart, count, bad = failed, slowest = length(us)),
-        None => say!(language, page_chart_all_bad, count),
+        Some(us) => say!(reader, page_chart, count, bad = failed, slowest = length(us)),
+        None => say!(reader, page_chart_all_bad, count),
     };
     html! {
         svg.chart role="img" viewBox={ "0 0 " (3 * BARS) " " (HEIGHT) } {
@@ -46,7 +46,9 @@ mod tests {
 
     #[test]
     fn each_result_is_a_bar_and_failures_are_highest() {
-        let draw = |times: &[Option<u32>]| response_times(times, Language::English).into_string();
+        let draw = |times: &[Option<u32>]| {
+            response_times(times, latido_messages::Language::English.into()).into_string()
+        };
         let chart = draw(&[Some(u32::MAX), None, Some(0)]);
         assert!(chart.contains("d=\"M81 20h2v-15h-2zM87 20h2v-1h-2z\""), "{chart}");
         assert!(chart.contains("class=\"failed\" d=\"M84 20h2v-20h-2z\""), "{chart}");

@@ -4,7 +4,7 @@ use super::serving::{self, GroupView};
 use super::times;
 use crate::view::View;
 use latido_api::report::Report;
-use latido_messages::{Language, Message, msg};
+use latido_messages::{Message, Reader, msg};
 use maud::{Markup, html};
 
 /// The maintenance durations on offer.
@@ -55,12 +55,12 @@ fn action(view: &View, what: &str, group: &str, node: &str) -> FormAction {
 /// A form that posts `action` to the path `to`.
 fn form(
     view: &View,
-    language: Language,
+    reader: Reader<'_>,
     to: &str,
     action: &FormAction,
     controls: Markup,
 ) -> Markup {
-    html! { form method="post" action={ (to) "?lang=" (language.code()) } {
+    html! { form method="post" action={ (to) "?lang=" (reader.language.code()) } {
         (hidden("token", &view.token))
         @for (name, value) in action.fields() { (hidden(name, value)) }
         (controls)
@@ -69,16 +69,16 @@ fn form(
 
 fn button(
     view: &View,
-    language: Language,
+    reader: Reader<'_>,
     to: &str,
     action: &FormAction,
     text: &Message,
 ) -> Markup {
-    form(view, language, to, action, html! { button { (text.render(language)) } })
+    form(view, reader, to, action, html! { button { (text.render(reader)) } })
 }
 
 /// The buttons that move a group.
-pub(super) fn of_group(view: &View, language: Language, serving: &GroupView) -> Markup {
+pub(super) fn of_group(view: &View, reader: Reader<'_>, serving: &GroupView) -> Markup {
     if view.user.is_none() || serving.group.stopped_by_hand {
         return html! {};
     }
@@ -87,19 +87,19 @@ pub(super) fn of_group(view: &View, language: Language, serving: &GroupView) -> 
     html! { div.do {
         @if let [node] = others[..] {
             @let text = msg!(page_move_to, node);
-            (button(view, language, "/ask", &action(view, "takeover", name, node), &text))
+            (button(view, reader, "/ask", &action(view, "takeover", name, node), &text))
         } @else if !others.is_empty() {
-            (form(view, language, "/ask", &action(view, "takeover", name, ""), html! {
+            (form(view, reader, "/ask", &action(view, "takeover", name, ""), html! {
                 label {
-                    (say!(language, page_move_to_one)) " "
+                    (say!(reader, page_move_to_one)) " "
                     select name="node" { @for node in &others { option { (node) } } }
                 }
-                " " button { (say!(language, page_move)) }
+                " " button { (say!(reader, page_move)) }
             }))
         }
         @if let Some(node) = serving.node().filter(|_| serving.group.pinned) {
             @let back = action(view, "failback", name, node);
-            (button(view, language, "/ask", &back, &msg!(page_move_back)))
+            (button(view, reader, "/ask", &back, &msg!(page_move_back)))
         }
     } }
 }
@@ -107,7 +107,7 @@ pub(super) fn of_group(view: &View, language: Language, serving: &GroupView) -> 
 /// The restart and clear forms for one resource. Only the group's owner can restart a resource.
 pub(super) fn of_resource(
     view: &View,
-    language: Language,
+    reader: Reader<'_>,
     serving: &GroupView,
     resource: &str,
 ) -> Markup {
@@ -117,14 +117,14 @@ pub(super) fn of_resource(
     };
     html! { @if view.user.is_some() { div.do {
         @if let Some(node) = serving.node() {
-            (button(view, language, "/ask", &of("restart", node), &msg!(page_restart, resource)))
+            (button(view, reader, "/ask", &of("restart", node), &msg!(page_restart, resource)))
         }
-        (button(view, language, "/do", &of("clear", ""), &msg!(page_clear, resource)))
+        (button(view, reader, "/do", &of("clear", ""), &msg!(page_clear, resource)))
     } } }
 }
 
 /// The maintenance and standby controls of each reachable node.
-pub(super) fn of_nodes(view: &View, language: Language) -> Markup {
+pub(super) fn of_nodes(view: &View, reader: Reader<'_>) -> Markup {
     html! { @if view.user.is_some() {
         @for (number, (report, _)) in serving::reports(view).enumerate() {
             @let (what, text) = match report.nodes.iter().any(|node| node.me && node.standby) {
@@ -132,66 +132,66 @@ pub(super) fn of_nodes(view: &View, language: Language) -> Markup {
                 false => ("standby", msg!(page_standby_node, node = report.node)),
             };
             details id={ "w" (number) } {
-                summary { (say!(language, page_work, node = report.node)) }
+                summary { (say!(reader, page_work, node = report.node)) }
                 div.do {
-                    (maintenance(view, language, report))
-                    (button(view, language, "/ask", &action(view, what, "", &report.node), &text))
+                    (maintenance(view, reader, report))
+                    (button(view, reader, "/ask", &action(view, what, "", &report.node), &text))
                 }
             }
         }
     } }
 }
 
-fn maintenance(view: &View, language: Language, report: &Report) -> Markup {
+fn maintenance(view: &View, reader: Reader<'_>, report: &Report) -> Markup {
     let on = report.maintenance.is_some();
     let state = if on { "off" } else { "on" }.to_owned();
     let action = FormAction { state, ..action(view, "maintenance", "", &report.node) };
     if on {
-        return button(view, language, "/do", &action, &msg!(page_end_maintenance));
+        return button(view, reader, "/do", &action, &msg!(page_end_maintenance));
     }
     let controls = html! {
         label {
-            (say!(language, page_maintenance_for)) " "
+            (say!(reader, page_maintenance_for)) " "
             select name="for" { @for minutes in MINUTES {
-                option value=(minutes) { (times::length(f64::from(minutes * 60), language)) }
+                option value=(minutes) { (times::length(f64::from(minutes * 60), reader)) }
             } }
         }
-        " " button { (say!(language, page_begin)) }
+        " " button { (say!(reader, page_begin)) }
     };
-    form(view, language, "/do", &action, controls)
+    form(view, reader, "/do", &action, controls)
 }
 
 /// Incidents that nobody has acknowledged yet.
-pub(super) fn open(view: &View, language: Language) -> Markup {
+pub(super) fn open(view: &View, reader: Reader<'_>) -> Markup {
     html! { @if !view.open.is_empty() { div.open {
-        p { (say!(language, page_unacknowledged)) }
+        p { (say!(reader, page_unacknowledged)) }
         ul.parts { @for (subject, words) in &view.open { li {
-            (render_message(words, language))
+            (render_message(words, reader))
             @if view.user.is_some() {
                 @let subject = subject.clone();
                 @let action = FormAction { subject, ..action(view, "acknowledge", "", "") };
-                " " (button(view, language, "/do", &action, &msg!(page_acknowledge)))
+                " " (button(view, reader, "/do", &action, &msg!(page_acknowledge)))
             }
         } } }
     } } }
 }
 
 /// The confirmation of an action: its effect, and the button that runs it.
-pub(super) fn confirm(view: &View, language: Language, action: &FormAction) -> Markup {
-    let (title, text) = question(view, language, action, &serving::all(view));
+pub(super) fn confirm(view: &View, reader: Reader<'_>, action: &FormAction) -> Markup {
+    let (title, text) = question(view, reader, action, &serving::all(view));
     html! {
         h1 { (title) }
         @if !text.is_empty() { p.lead { (text) } }
         div.do {
-            (button(view, language, "/do", action, &msg!(page_yes)))
-            (super::home_link(&msg!(page_no), language))
+            (button(view, reader, "/do", action, &msg!(page_yes)))
+            (super::home_link(&msg!(page_no), reader))
         }
     }
 }
 
 fn question(
     view: &View,
-    language: Language,
+    reader: Reader<'_>,
     action: &FormAction,
     groups: &[GroupView],
 ) -> (String, String) {
@@ -200,17 +200,17 @@ fn question(
     match (action.what.as_str(), group) {
         ("takeover", Some(serving)) => {
             let name = &action.group;
-            let title = say!(language, page_ask_move, group = name, node);
+            let title = say!(reader, page_ask_move, group = name, node);
             let Some(from) = serving.node() else {
-                return (title, say!(language, page_ask_start_text, group = name, node));
+                return (title, say!(reader, page_ask_start_text, group = name, node));
             };
-            let mut text = say!(language, page_ask_move_text, group = name, from, node);
+            let mut text = say!(reader, page_ask_move_text, group = name, from, node);
             if let Some(seconds) = last_move(serving) {
                 text.push(' ');
                 text.push_str(&say!(
-                    language,
+                    reader,
                     page_last_time,
-                    length = times::length(seconds, language)
+                    length = times::length(seconds, reader)
                 ));
             }
             (title, text)
@@ -219,30 +219,30 @@ fn question(
             let best = serving.group.prefer.first().map_or("", String::as_str);
             let name = &action.group;
             (
-                say!(language, page_ask_return, group = name),
-                say!(language, page_ask_return_text, group = name, node = best),
+                say!(reader, page_ask_return, group = name),
+                say!(reader, page_ask_return_text, group = name, node = best),
             )
         }
         ("restart", Some(_)) => (
-            say!(language, page_ask_restart, resource = action.resource, node),
-            say!(language, page_ask_restart_text, group = action.group),
+            say!(reader, page_ask_restart, resource = action.resource, node),
+            say!(reader, page_ask_restart_text, group = action.group),
         ),
         ("standby", None) => {
             let here = groups.iter().filter(|serving| serving.node() == Some(node.as_str()));
             let here: Vec<&str> = here.map(|serving| serving.group.name.as_str()).collect();
             let text = match here.is_empty() {
-                true => say!(language, page_ask_standby_idle, node),
-                false => say!(language, page_ask_standby_text, node, groups = here),
+                true => say!(reader, page_ask_standby_idle, node),
+                false => say!(reader, page_ask_standby_text, node, groups = here),
             };
-            (say!(language, page_ask_standby, node), text)
+            (say!(reader, page_ask_standby, node), text)
         }
         ("failback", None) => (
-            say!(language, page_ask_end_standby, node),
-            say!(language, page_ask_end_standby_text, node),
+            say!(reader, page_ask_end_standby, node),
+            say!(reader, page_ask_end_standby_text, node),
         ),
         _ => {
             let words: Vec<&str> = action.fields().map(|(_, value)| value).collect();
-            (say!(language, page_ask_other), words.join(" "))
+            (say!(reader, page_ask_other), words.join(" "))
         }
     }
 }
@@ -256,25 +256,27 @@ fn last_move(serving: &GroupView) -> Option<f64> {
 }
 
 /// The login form. `wrong` is the error of the previous attempt.
-pub(super) fn login(view: &View, language: Language, wrong: Option<&Message>) -> Markup {
+pub(super) fn login(view: &View, reader: Reader<'_>, wrong: Option<&Message>) -> Markup {
     html! {
-        h1 { (say!(language, page_log_in_to, cluster = view.cluster)) }
+        h1 { (say!(reader, page_log_in_to, cluster = view.cluster)) }
         @if let Some(wrong) = wrong {
-            p.wrong role="alert" { (wrong.render(language)) }
+            p.wrong role="alert" { (wrong.render(reader)) }
         }
         @if !view.has_users {
-            p.lead { (render_message(&msg!(page_no_users), language)) }
-        }
-        form.login method="post" action={ "/login?lang=" (language.code()) } {
-            label for="user" { (say!(language, page_user)) }
-            input id="user" name="user" autocomplete="username" autocapitalize="none" required
-                autofocus;
-            label for="password" { (say!(language, page_password)) }
-            input id="password" name="password" type="password" autocomplete="current-password"
-                required;
-            div.do {
-                button { (say!(language, page_log_in)) }
-                (super::home_link(&msg!(page_back), language))
+            p.lead { (render_message(&msg!(page_no_users), reader)) }
+            div.do { (super::home_link(&msg!(page_back), reader)) }
+        } @else {
+            form.login method="post" action={ "/login?lang=" (reader.language.code()) } {
+                label for="user" { (say!(reader, page_user)) }
+                input id="user" name="user" autocomplete="username" autocapitalize="none" required
+                    autofocus;
+                label for="password" { (say!(reader, page_password)) }
+                input id="password" name="password" type="password" autocomplete="current-password"
+                    required;
+                div.do {
+                    button { (say!(reader, page_log_in)) }
+                    (super::home_link(&msg!(page_back), reader))
+                }
             }
         }
     }

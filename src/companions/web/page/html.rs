@@ -1,11 +1,11 @@
 //! HTML fragments shared by all pages, and the final processing of a page before it is sent.
-use latido_messages::{Language, Message, TextPiece};
+use latido_messages::{Language, Message, Reader, TextPiece};
 use maud::{Markup, html};
 
 /// A message, with its arguments emphasised.
-pub(super) fn emphasize(message: &Message, language: Language) -> Markup {
+pub(super) fn emphasize(message: &Message, reader: Reader<'_>) -> Markup {
     let mut pieces = Vec::new();
-    message.render_pieces(language, &mut |piece| {
+    message.render_pieces(reader, &mut |piece| {
         pieces.push(match piece {
             TextPiece::Words(words) => html! { (words) },
             TextPiece::Value(value) => html! { b { (value) } },
@@ -22,9 +22,9 @@ pub(super) fn commands(text: &str) -> Markup {
 }
 
 /// Renders a message like [`commands`]. Untranslatable text is marked as English.
-pub(super) fn render_message(message: &Message, language: Language) -> Markup {
-    let sentence = commands(&message.render(language));
-    if language != Language::English && message.source().is_none() {
+pub(super) fn render_message(message: &Message, reader: Reader<'_>) -> Markup {
+    let sentence = commands(&message.render(reader));
+    if reader.language != Language::English && message.source().is_none() {
         html! { span lang="en" { (sentence) } }
     } else {
         sentence
@@ -59,7 +59,7 @@ mod tests {
     #[test]
     fn text_is_escaped() {
         let odd = "</b><script>alert(\"1\")</script>'&\u{0}\u{202e}";
-        let (language, on) = (Language::English, msg!(page_on, nodes = odd));
+        let (language, on) = (Reader::from(Language::English), msg!(page_on, nodes = odd));
         let page = finish(html! {
             b title=(odd) { (odd) (render_message(&odd.into(), language)) (on.render(language)) }
             (emphasize(&on, language)) (hidden("x", odd))
@@ -71,8 +71,8 @@ mod tests {
 
     #[test]
     fn backticks_become_code() {
-        let text =
-            render_message(&"run `latido status` there".into(), Language::English).into_string();
+        let text = render_message(&"run `latido status` there".into(), Language::English.into())
+            .into_string();
         assert_eq!(text, "run <code>latido status</code> there");
     }
 }

@@ -9,9 +9,9 @@
 //!
 #![cfg_attr(doc, doc = include_str!("design.md"))]
 
-/// A message of the catalogue, rendered in a language.
+/// A message of the catalogue, rendered for a reader.
 macro_rules! say {
-    ($language:expr, $($message:tt)+) => { latido_messages::msg!($($message)+).render($language) };
+    ($reader:expr, $($message:tt)+) => { latido_messages::msg!($($message)+).render($reader) };
 }
 
 mod availability;
@@ -41,8 +41,9 @@ pub(super) use watches::{WatchFilter, WatchesPage};
 
 use super::view::View;
 use html::{finish, hidden, render_message};
+use latido_api::report::Report;
 use latido_api::verdict::{Verdict, VerdictLevel};
-use latido_messages::{Language, Message, msg};
+use latido_messages::{Language, Message, Reader, msg};
 use maud::{DOCTYPE, Markup, html};
 use serving::GroupView;
 
@@ -58,74 +59,93 @@ pub(super) fn choose_language(asked: Option<&str>, accepted: Option<&str>) -> La
     asked.into_iter().chain(accepted).find_map(Language::of).unwrap_or_default()
 }
 
+/// The names of what is configured, and the labels of events.
+pub(super) fn public_names(report: &Report) -> Vec<String> {
+    let resources = || report.groups.iter().flat_map(|group| &group.resources);
+    let names = (report.nodes.iter().map(|it| &it.name))
+        .chain(report.witnesses.iter().map(|it| &it.name))
+        .chain(report.conditions.iter().map(|it| &it.name))
+        .chain(report.nodes.iter().flat_map(|it| &it.fence.devices).map(|it| &it.name))
+        .chain(report.uplinks.iter().flat_map(|it| &it.ways).map(|it| &it.name))
+        .chain(report.links.iter().map(|it| &it.name))
+        .chain(report.groups.iter().map(|it| &it.name))
+        .chain(resources().map(|it| &it.name))
+        .chain(resources().flat_map(|it| &it.checks).map(|it| &it.kind));
+    let in_groups = report
+        .groups
+        .iter()
+        .flat_map(|group| group.resources.iter().map(|it| format!("{}/{}", group.name, it.name)));
+    names.cloned().chain(in_groups).chain(["drill".to_owned()]).collect()
+}
+
 /// Renders the whole page.
-pub(super) fn whole(view: &View, language: Language) -> String {
+pub(super) fn whole(view: &View, reader: Reader<'_>) -> String {
     let groups = serving::all(view);
     let verdict = verdict::of(view, &groups);
     let main = html! {
-        main data-lang=(language.code()) { (content(view, language, &groups, &verdict)) }
+        main data-lang=(reader.language.code()) { (content(view, reader, &groups, &verdict)) }
     };
-    live_document(view, language, (&verdict::title(&verdict, view, language), verdict.level), main)
+    live_document(view, reader, (&verdict::title(&verdict, view, reader), verdict.level), main)
 }
 
 /// Wraps `<main>` in a document with live updates.
 fn live_document(
     view: &View,
-    language: Language,
+    reader: Reader<'_>,
     (title, level): (&str, VerdictLevel),
     main: Markup,
 ) -> String {
     let rest = html! {
         script src="/page.js" defer {}
-        p id="lost" role="status" data-text=(say!(language, page_lost, time = "{0}"))
-            data-nodes=(say!(language, page_try_nodes)) {}
+        p id="lost" role="status" data-text=(say!(reader, page_lost, time = "{0}"))
+            data-nodes=(say!(reader, page_try_nodes)) {}
         p id="news" class="sr" role="status" {}
         noscript { p.still {
-            (say!(language, page_as_of, time = times::clock(view.now))) " "
-            (home_link(&msg!(page_reload), language))
+            (say!(reader, page_as_of, time = times::clock(view.now))) " "
+            (home_link(&msg!(page_reload), reader))
         } }
         (main)
     };
-    document(language, title, verdict::icon(level), rest)
+    document(reader, title, verdict::icon(level), rest)
 }
 
 /// The content of `<main>`, for live updates. Its first heading carries the window's title.
-pub(super) fn part(view: &View, language: Language) -> String {
+pub(super) fn part(view: &View, reader: Reader<'_>) -> String {
     let groups = serving::all(view);
     let verdict = verdict::of(view, &groups);
-    finish(content(view, language, &groups, &verdict))
+    finish(content(view, reader, &groups, &verdict))
 }
 
 /// The confirmation page for a disruptive action.
-pub(super) fn confirm(view: &View, language: Language, action: &FormAction) -> String {
-    single(language, &view.cluster, forms::confirm(view, language, action))
+pub(super) fn confirm(view: &View, reader: Reader<'_>, action: &FormAction) -> String {
+    single(reader, &view.cluster, forms::confirm(view, reader, action))
 }
 
 /// The login page. `wrong` is the error of the previous attempt.
-pub(super) fn login(view: &View, language: Language, wrong: Option<&Message>) -> String {
-    single(language, &view.cluster, forms::login(view, language, wrong))
+pub(super) fn login(view: &View, reader: Reader<'_>, wrong: Option<&Message>) -> String {
+    single(reader, &view.cluster, forms::login(view, reader, wrong))
 }
 
 /// Renders a page that shows a refusal or an error.
-pub(super) fn message(language: Language, title: &Message, text: &Message) -> String {
+pub(super) fn message(reader: Reader<'_>, title: &Message, text: &Message) -> String {
     let content = html! {
-        h1 { (render_message(title, language)) }
-        p.lead { (render_message(text, language)) }
-        div.do { (home_link(&msg!(page_back), language)) }
+        h1 { (render_message(title, reader)) }
+        p.lead { (render_message(text, reader)) }
+        div.do { (home_link(&msg!(page_back), reader)) }
     };
-    single(language, &title.render(language), content)
+    single(reader, &title.render(reader), content)
 }
 
 /// A simple page without live updates.
-fn single(language: Language, title: &str, content: Markup) -> String {
+fn single(reader: Reader<'_>, title: &str, content: Markup) -> String {
     let icon = verdict::icon(VerdictLevel::Healthy);
-    document(language, title, icon, html! { main.single { (content) } })
+    document(reader, title, icon, html! { main.single { (content) } })
 }
 
-fn document(language: Language, title: &str, icon: &str, rest: Markup) -> String {
+fn document(reader: Reader<'_>, title: &str, icon: &str, rest: Markup) -> String {
     finish(html! {
         (DOCTYPE)
-        html lang=(language.code()) {
+        html lang=(reader.language.code()) {
             meta charset="utf-8";
             meta name="viewport" content="width=device-width,initial-scale=1";
             meta name="color-scheme" content="light dark";
@@ -138,53 +158,54 @@ fn document(language: Language, title: &str, icon: &str, rest: Markup) -> String
 }
 
 /// A link to the main page.
-fn home_link(label: &Message, language: Language) -> Markup {
-    html! { a href={ "/?lang=" (language.code()) } { (label.render(language)) } }
+fn home_link(label: &Message, reader: Reader<'_>) -> Markup {
+    html! { a href={ "/?lang=" (reader.language.code()) } { (label.render(reader)) } }
 }
 
-fn content(view: &View, language: Language, groups: &[GroupView], verdict: &Verdict) -> Markup {
+fn content(view: &View, reader: Reader<'_>, groups: &[GroupView], verdict: &Verdict) -> Markup {
     html! {
-        (top(view, language, "/"))
-        (verdict::section(view, language, groups, verdict))
-        div { (groups::section(view, language, groups)) (balance::section(view, language)) }
+        (top(view, reader, "/"))
+        (verdict::section(view, reader, groups, verdict))
+        div { (groups::section(view, reader, groups)) (balance::section(view, reader)) }
         div.nodes {
             @if let Some(status) = &view.status {
-                (network::section(view, language, groups, status))
+                (network::section(view, reader, groups, status))
             }
-            (conditions::section(view, language))
-            (watches::link(view, language))
-            (availability::section(view, language))
+            (conditions::section(view, reader))
+            (watches::link(view, reader))
+            (availability::section(view, reader))
         }
         div.news {
-            (certificates::section(view, language, groups))
-            (events::section(view, language))
+            (certificates::section(view, reader, groups))
+            (events::section(view, reader))
         }
     }
 }
 
 /// The header: cluster, serving node, language switch and login. `path` is the current page's.
-fn top(view: &View, language: Language, path: &str) -> Markup {
-    let other = if language == Language::English { Language::Spanish } else { Language::English };
-    let (code, other) = (language.code(), other.code());
+fn top(view: &View, reader: Reader<'_>, path: &str) -> Markup {
+    let other =
+        if reader.language == Language::English { Language::Spanish } else { Language::English };
+    let (code, other) = (reader.language.code(), other.code());
     let pages = serde_json::to_string(&view.pages).unwrap_or_default();
     html! { header {
         p {
             b { (view.cluster) } " "
             span id="from" data-pages=(pages) {
-                (say!(language, page_answered_by, node = view.node))
+                (say!(reader, page_answered_by, node = view.node))
             }
         }
-        nav aria-label=(say!(language, page_options)) {
+        nav aria-label=(say!(reader, page_options)) {
             a href={ (path) "?lang=" (other) } hreflang=(other) lang=(other) {
-                (say!(language, page_other_language))
+                (say!(reader, page_other_language))
             }
             @if let Some(user) = &view.user {
                 form method="post" action={ "/logout?lang=" (code) } {
                     (hidden("token", &view.token))
-                    (user) " " button { (say!(language, page_log_out)) }
+                    (user) " " button { (say!(reader, page_log_out)) }
                 }
             } @else {
-                a href={ "/login?lang=" (code) } { (say!(language, page_log_in)) }
+                a href={ "/login?lang=" (code) } { (say!(reader, page_log_in)) }
             }
         }
     } }

@@ -12,7 +12,7 @@ use crate::view::View;
 use latido_api::placement::rank_of;
 use latido_api::report::{NodeReport, Report};
 use latido_core::io::{LinkState, NodeState};
-use latido_messages::{Language, msg};
+use latido_messages::{Reader, msg};
 use maud::{Markup, html};
 
 /// The state of one link to one node.
@@ -27,21 +27,21 @@ enum LinkContact {
 
 pub(super) fn section(
     view: &View,
-    language: Language,
+    reader: Reader<'_>,
     groups: &[GroupView],
     status: &Report,
 ) -> Markup {
     let nodes = status.nodes.iter().map(|node| (node, false));
     let voters = nodes.chain(status.witnesses.iter().map(|node| (node, true)));
     html! { section.network {
-        h2 { (say!(language, page_nodes)) }
+        h2 { (say!(reader, page_nodes)) }
         table {
             @for (node, witness) in voters { tr {
                 @for (number, link) in status.links.iter().enumerate() {
-                    (cell(&link.name, language, contact(view, status, node, number, witness)))
+                    (cell(&link.name, reader, contact(view, status, node, number, witness)))
                 }
                 th scope="row" {
-                    (node.name) " " span { (state(view, language, groups, node, witness)) }
+                    (node.name) " " span { (state(view, reader, groups, node, witness)) }
                 }
             } }
             // Label the rightmost link first, so that the lines do not cross.
@@ -53,18 +53,18 @@ pub(super) fn section(
                 }
             }
         }
-        (forms::of_nodes(view, language))
+        (forms::of_nodes(view, reader))
     } }
 }
 
-fn cell(link: &str, language: Language, contact: LinkContact) -> Markup {
+fn cell(link: &str, reader: Reader<'_>, contact: LinkContact) -> Markup {
     let (class, label) = match contact {
         LinkContact::Works => ("up", msg!(page_works)),
         LinkContact::OneWay => ("half", msg!(page_one_way)),
         LinkContact::Silent => ("down", msg!(page_is_silent)),
         LinkContact::Unknown => ("pass", msg!(page_not_known)),
     };
-    html! { td class=(class) { span.sr { (link) ": " (label.render(language)) } } }
+    html! { td class=(class) { span.sr { (link) ": " (label.render(reader)) } } }
 }
 
 fn contact(
@@ -102,37 +102,37 @@ fn contact(
 
 fn state(
     view: &View,
-    language: Language,
+    reader: Reader<'_>,
     groups: &[GroupView],
     node: &NodeReport,
     witness: bool,
 ) -> Markup {
     if !node.me && view.is_cut_off() {
-        return html! { (say!(language, page_not_known)) };
+        return html! { (say!(reader, page_not_known)) };
     }
     if node.standby && (node.me || node.is_heard()) {
-        return html! { (say!(language, page_standby)) };
+        return html! { (say!(reader, page_standby)) };
     }
     let runs = groups.iter().filter(|group| group.nodes.contains(&node.name.as_str()));
     let runs: Vec<&str> = runs.map(|group| group.group.name.as_str()).collect();
     if (node.me || node.state == NodeState::Alive) && !runs.is_empty() {
-        return html! { (say!(language, page_serves, groups = runs)) };
+        return html! { (say!(reader, page_serves, groups = runs)) };
     }
     let is_unfit =
         |it: &&GroupView| rank_of(it.group, &node.name).is_some_and(|it| it.fault().is_some());
     let unfit: Vec<&str> =
         groups.iter().filter(is_unfit).map(|it| it.group.name.as_str()).collect();
     if (node.me || node.state == NodeState::Alive) && !unfit.is_empty() {
-        return html! { b { (say!(language, page_not_ready_for, groups = unfit)) } };
+        return html! { b { (say!(reader, page_not_ready_for, groups = unfit)) } };
     }
     if node.me {
-        return html! { (say!(language, page_alive)) };
+        return html! { (say!(reader, page_alive)) };
     }
     if is_unheard(view, node) {
-        return html! { b { (say!(language, page_unheard)) } };
+        return html! { b { (say!(reader, page_unheard)) } };
     }
     if node.refused.is_some() {
-        return html! { b { (say!(language, page_refused)) } };
+        return html! { b { (say!(reader, page_refused)) } };
     }
     let label = match node.state.known() {
         Some(NodeState::Alive) if witness => msg!(page_witness),
@@ -143,14 +143,14 @@ fn state(
         Some(NodeState::Seen) => msg!(page_seen, node = view.node),
         Some(NodeState::Unknown) | None => msg!(page_unknown),
     };
-    let words = label.render(language);
+    let words = label.render(reader);
     if node.state == NodeState::Alive {
         return html! { i { (words) } };
     }
     html! { b {
         (words)
         @if let Some(silent) = node.silence_ms.filter(|_| node.state == NodeState::Dead) {
-            " " (times::since(view.now - silent as f64 / 1e3, view.now, language))
+            " " (times::since(view.now - silent as f64 / 1e3, view.now, reader))
         }
     } }
 }

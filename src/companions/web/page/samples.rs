@@ -46,22 +46,22 @@ pub(crate) fn pages() -> Vec<(String, String)> {
     add("page.js", super::SCRIPT.to_owned());
     for (name, view) in all() {
         for language in [English, Spanish] {
-            add(&format!("{name}.{}.html", language.code()), super::whole(&view, language));
+            add(&format!("{name}.{}.html", language.code()), super::whole(&view, language.into()));
         }
     }
     let (known, filter) = (Ok(watched()), WatchFilter::default());
     for (view, language) in [(healthy(), English), (logged_in(), Spanish)] {
         let page = WatchesPage { view: &view, known: &known, filter: &filter };
-        add(&format!("watches.{}.html", language.code()), page.whole(language));
+        add(&format!("watches.{}.html", language.code()), page.whole(language.into()));
     }
     let view = logged_in();
     let (what, node, group) = ("takeover".into(), "debian".into(), "mail".into());
     let action = FormAction { what, node, group, ..FormAction::default() };
-    add("confirm.en.html", super::confirm(&view, English, &action));
-    add("login.en.html", super::login(&view, English, Some(&msg!(page_login_wrong))));
-    add("login.es.html", super::login(&view, Spanish, None));
+    add("confirm.en.html", super::confirm(&view, English.into(), &action));
+    add("login.en.html", super::login(&view, English.into(), Some(&msg!(page_login_wrong))));
+    add("login.es.html", super::login(&view, Spanish.into(), None));
     let (title, text) = (msg!(web_refused, status = 409), msg!(web_unknown_action, action = "x"));
-    add("message.en.html", super::message(English, &title, &text));
+    add("message.en.html", super::message(English.into(), &title, &text));
     pages
 }
 

@@ -11,6 +11,10 @@ use std::time::Duration;
 /// Size limit in bytes for all that a browser fetches for the page, with buttons for 24 resources.
 const WHOLE_MAX: usize = 80_000;
 
+fn whole(view: &View, language: Language) -> String {
+    super::whole(view, language.into())
+}
+
 /// The text that a reader sees.
 fn shown(page: &str) -> String {
     let text = page.split('<').filter_map(|piece| piece.split_once('>')).map(|(_, text)| text);
@@ -188,10 +192,10 @@ fn nothing_from_outside_becomes_markup() {
     for language in [English, Spanish] {
         let pages = [
             whole(&view, language),
-            part(&view, language),
-            confirm(&view, language, &action),
-            login(&view, language, Some(&odd.into())),
-            message(language, &odd.into(), &odd.into()),
+            part(&view, language.into()),
+            confirm(&view, language.into(), &action),
+            login(&view, language.into(), Some(&odd.into())),
+            message(language.into(), &odd.into(), &odd.into()),
         ];
         for page in pages {
             assert!(!page.contains("<script>") && !page.contains("<img"), "{page}");
@@ -208,7 +212,7 @@ fn the_page_obeys_its_content_security_policy() {
         assert!(!page.contains(" style=") && !page.contains("<style"), "{name}");
         assert!(!page.contains(" onclick") && !page.contains("http://www.google"), "{name}");
         assert!(
-            page.contains(&part(&view, English)),
+            page.contains(&part(&view, English.into())),
             "{name}: the part is what stands in the whole"
         );
     }
@@ -217,9 +221,9 @@ fn the_page_obeys_its_content_security_policy() {
 #[test]
 fn the_page_changes_only_with_the_state() {
     let mut later = samples::healthy();
-    let before = part(&later, English);
+    let before = part(&later, English.into());
     (later.now, later.age) = (later.now + 1.0, Duration::from_millis(900));
-    assert_eq!(part(&later, English), before, "it would be sent each second");
+    assert_eq!(part(&later, English.into()), before, "it would be sent each second");
 }
 
 #[test]
@@ -243,7 +247,7 @@ fn the_confirmation_describes_the_effect() {
         group,
         ..FormAction::default()
     };
-    let page = confirm(&samples::logged_in(), English, &action);
+    let page = confirm(&samples::logged_in(), English.into(), &action);
     let text = shown(&page);
     assert!(text.contains("Move mail to debian?"), "{text}");
     assert!(text.contains("mail will stop on pi and then start on debian."), "{text}");
@@ -269,7 +273,7 @@ fn watched_services_are_sorted_and_can_be_filtered() {
     let page = |query: &[(&str, &str)]| {
         let field = |name: &str| query.iter().find(|it| it.0 == name).map(|it| it.1.to_owned());
         WatchesPage { view: &view, known: &known, filter: &WatchFilter::of(&field) }
-            .part(Language::English)
+            .part(English.into())
     };
     let rows = |page: String| {
         let names = page.split("<tr id=\"s:").skip(1).filter_map(|rest| rest.split('"').next());
@@ -299,4 +303,18 @@ fn of_a_thousand_real_servers_the_failed_one_comes_first() {
     assert!(standby.contains("pi is not the director") && !standby.contains("17 active"));
     assert!(whole(&view, Spanish).contains("caído: conexión rechazada"));
     assert!(!whole(&samples::healthy(), English).contains("Load balancing"));
+}
+
+#[test]
+fn a_visitor_gets_the_headline_and_the_figures_but_no_outside_text() {
+    for (name, view) in samples::all() {
+        let names = view.status.iter().flat_map(|it| public_names(it)).collect::<Vec<_>>();
+        let visitor = Reader::visitor(English, &names);
+        let page = super::whole(&view, visitor);
+        assert_eq!(first_sentence(&page), first_sentence(&whole(&view, English)), "{name}");
+        assert!(!page.contains("Bad Gateway") && !page.contains("ana: takeover"), "{name}");
+        let figures = |reader| availability::section(&view, reader).into_string();
+        assert_eq!(figures(visitor), figures(English.into()), "{name}");
+    }
+    assert!(whole(&samples::failing_service(), English).contains("Bad Gateway"));
 }

@@ -7,7 +7,7 @@ use crate::view::View;
 use latido_api::problems::ClusterProblem;
 use latido_api::report::Report;
 use latido_api::verdict::{Verdict, VerdictLevel, next_owner, standing_risk, unserved, verdict};
-use latido_messages::{Language, Message, ids, msg};
+use latido_messages::{Message, Reader, ids, msg};
 use maud::{Markup, html};
 
 /// Number of problems visible without expanding the list.
@@ -37,8 +37,8 @@ pub(super) fn icon(level: VerdictLevel) -> &'static str {
 }
 
 /// The title of the window.
-pub(super) fn title(verdict: &Verdict, view: &View, language: Language) -> String {
-    format!("{} – {}", verdict.message.render(language).trim_end_matches('.'), view.cluster)
+pub(super) fn title(verdict: &Verdict, view: &View, reader: Reader<'_>) -> String {
+    format!("{} – {}", verdict.message.render(reader).trim_end_matches('.'), view.cluster)
 }
 
 /// The verdict, from the reports of all nodes.
@@ -65,20 +65,20 @@ pub(super) fn of(view: &View, groups: &[GroupView]) -> Verdict {
 }
 
 /// The problems for `/health`. Empty only if every group is serving or deliberately stopped.
-pub(crate) fn health_problems(status: &Report) -> Vec<String> {
+pub(crate) fn health_problems(status: &Report) -> Vec<Message> {
     match &status.problems[..] {
         [] => unserved(status, status.groups.iter())
-            .map(|headline| headline.message.into())
+            .map(|headline| headline.message)
             .into_iter()
             .collect(),
-        problems => problems.to_vec(),
+        problems => problems.iter().map(|text| status.messages.get(text)).collect(),
     }
 }
 
 /// The headline, maintenance notices, problems and open incidents.
 pub(super) fn section(
     view: &View,
-    language: Language,
+    reader: Reader<'_>,
     groups: &[GroupView],
     verdict: &Verdict,
 ) -> Markup {
@@ -101,8 +101,8 @@ pub(super) fn section(
         .and_then(standing_risk);
     let (first, rest) = found.split_at(found.len().min(SHOWN));
     html! { section.verdict data-mood=(word(verdict.level)) {
-        @for (report, _) in serving::reports(view) { (maintenance(report, view.now, language)) }
-        h1 data-title=(title(verdict, view, language)) data-icon=(icon(verdict.level))
+        @for (report, _) in serving::reports(view) { (maintenance(report, view.now, reader)) }
+        h1 data-title=(title(verdict, view, reader)) data-icon=(icon(verdict.level))
             data-version=(env!("CARGO_PKG_VERSION")) {
             // Hidden from screen readers, because the text that follows says the same.
             @if verdict.level != VerdictLevel::Healthy {
@@ -111,21 +111,21 @@ pub(super) fn section(
                     path.in d="M11 9h2v6h-2zm0 7.5h2v2h-2z" {}
                 }
             }
-            (verdict.message.render(language))
+            (verdict.message.render(reader))
         }
-        @if let Some(lead) = lead(verdict, groups) { p.lead { (render_message(&lead, language)) } }
+        @if let Some(lead) = lead(verdict, groups) { p.lead { (render_message(&lead, reader)) } }
         @for peer in unheard {
-            p.lead { (say!(language, page_apart_fix, node = view.node, peer = peer.name)) }
+            p.lead { (say!(reader, page_apart_fix, node = view.node, peer = peer.name)) }
         }
-        (list_problems(view, language, first))
+        (list_problems(view, reader, first))
         @if !rest.is_empty() {
             details id="more" {
-                summary { (say!(language, page_more_problems, count = rest.len())) }
-                (list_problems(view, language, rest))
+                summary { (say!(reader, page_more_problems, count = rest.len())) }
+                (list_problems(view, reader, rest))
             }
         }
-        @if let Some(risk) = risk { p.lead { (render_message(&risk, language)) } }
-        (super::forms::open(view, language))
+        @if let Some(risk) = risk { p.lead { (render_message(&risk, reader)) } }
+        (super::forms::open(view, reader))
     } }
 }
 
@@ -139,25 +139,25 @@ fn lead(verdict: &Verdict, groups: &[GroupView]) -> Option<Message> {
     }
 }
 
-fn maintenance(report: &Report, now: f64, language: Language) -> Markup {
+fn maintenance(report: &Report, now: f64, reader: Reader<'_>) -> Markup {
     html! { @if let Some(maintenance) = &report.maintenance { p.notice {
         @if let Some(left) = maintenance.left_s {
             @let time = times::clock(now + left as f64 + 30.0);
-            (emphasize(&msg!(page_maintenance_until, node = report.node, time), language))
+            (emphasize(&msg!(page_maintenance_until, node = report.node, time), reader))
         } @else {
-            (emphasize(&msg!(page_maintenance, node = report.node), language))
+            (emphasize(&msg!(page_maintenance, node = report.node), reader))
         }
     } } }
 }
 
-fn list_problems(view: &View, language: Language, problems: &[ClusterProblem]) -> Markup {
+fn list_problems(view: &View, reader: Reader<'_>, problems: &[ClusterProblem]) -> Markup {
     let several = serving::reports(view).count() > 1;
     html! { @if !problems.is_empty() { ul.problems {
         @for ClusterProblem { by, shared, problem } in problems { li {
             @if several && !shared && !problem.message.mentions(by) {
-                b.by { (say!(language, page_says, node = *by)) } " "
+                b.by { (say!(reader, page_says, node = *by)) } " "
             }
-            (render_message(&problem.message, language))
+            (render_message(&problem.message, reader))
         } }
     } } }
 }

@@ -5,7 +5,7 @@ use super::{certificates, chart, times};
 use crate::view::View;
 use latido_api::verdict::VerdictLevel;
 use latido_api::watched::{Overview, PastAlert, ServiceHealth, WatchReport, WatchedService};
-use latido_messages::{Language, Message, ids, msg};
+use latido_messages::{Message, Reader, ids, msg};
 use maud::{Markup, html};
 
 /// Default number of history lines.
@@ -68,44 +68,50 @@ pub(crate) struct WatchesPage<'a> {
 }
 
 /// The summary and link on the main page.
-pub(super) fn link(view: &View, language: Language) -> Markup {
+pub(super) fn link(view: &View, reader: Reader<'_>) -> Markup {
     let Some(watches) = view.status.as_ref().and_then(|status| status.watches.as_ref()) else {
         return html! {};
     };
     let (all, failing) = (watches.services, watches.failing);
     let (class, text) = match watches.failing {
-        0 => (None, say!(language, page_none_fails, count = all)),
-        _ => (Some("bad"), say!(language, page_some_fail, failing, count = all)),
+        0 => (None, say!(reader, page_none_fails, count = all)),
+        _ => (Some("bad"), say!(reader, page_some_fail, failing, count = all)),
     };
     html! { section {
-        h2 { (say!(language, page_watched)) }
-        p { a href={ "/watches?lang=" (language.code()) } class=[class] { (text) } }
+        h2 { (say!(reader, page_watched)) }
+        p { a href={ "/watches?lang=" (reader.language.code()) } class=[class] { (text) } }
     } }
 }
 
 impl WatchesPage<'_> {
+    /// The watched hosts, whose names a visitor may see.
+    pub(crate) fn hosts(&self) -> Vec<String> {
+        let watches = self.known.iter().flat_map(|known| &known.watches);
+        watches.flat_map(|watch| watch.hosts.iter().cloned()).collect()
+    }
+
     /// Renders the whole page.
-    pub(crate) fn whole(&self, language: Language) -> String {
-        let (level, sentence) = self.verdict(language);
+    pub(crate) fn whole(&self, reader: Reader<'_>) -> String {
+        let (level, sentence) = self.verdict(reader);
         let main = html! {
-            main data-lang=(language.code()) data-follow={ "&page=watches" (self.filter.query()) }
-                class="watches" { (self.content(language)) }
+            main data-lang=(reader.language.code()) class="watches"
+                data-follow={ "&page=watches" (self.filter.query()) } { (self.content(reader)) }
         };
-        super::live_document(self.view, language, (&self.title(&sentence), level), main)
+        super::live_document(self.view, reader, (&self.title(&sentence), level), main)
     }
 
     /// The content of `<main>`, for live updates.
-    pub(crate) fn part(&self, language: Language) -> String {
-        finish(self.content(language))
+    pub(crate) fn part(&self, reader: Reader<'_>) -> String {
+        finish(self.content(reader))
     }
 
     fn title(&self, sentence: &str) -> String {
         format!("{} – {}", sentence.trim_end_matches('.'), self.view.cluster)
     }
 
-    fn verdict(&self, language: Language) -> (VerdictLevel, String) {
+    fn verdict(&self, reader: Reader<'_>) -> (VerdictLevel, String) {
         let Ok(known) = self.known else {
-            return (VerdictLevel::Warning, say!(language, page_watches_silent));
+            return (VerdictLevel::Warning, say!(reader, page_watches_silent));
         };
         let failing = known.watches.iter().flat_map(|watch| {
             let failing = watch.services.iter().filter(|it| is_red(watch, it));
@@ -113,74 +119,74 @@ impl WatchesPage<'_> {
         });
         match &failing.collect::<Vec<_>>()[..] {
             [] if known.problems.is_empty() => {
-                (VerdictLevel::Healthy, say!(language, page_nothing_fails))
+                (VerdictLevel::Healthy, say!(reader, page_nothing_fails))
             }
-            [] => (VerdictLevel::Warning, say!(language, page_watches_problem)),
-            [one] => (VerdictLevel::Warning, say!(language, page_one_fails, service = one)),
-            all => (VerdictLevel::Warning, say!(language, page_several_fail, count = all.len())),
+            [] => (VerdictLevel::Warning, say!(reader, page_watches_problem)),
+            [one] => (VerdictLevel::Warning, say!(reader, page_one_fails, service = one)),
+            all => (VerdictLevel::Warning, say!(reader, page_several_fail, count = all.len())),
         }
     }
 
-    fn content(&self, language: Language) -> Markup {
-        let (level, sentence) = self.verdict(language);
+    fn content(&self, reader: Reader<'_>) -> Markup {
+        let (level, sentence) = self.verdict(reader);
         let problems: Vec<Message> = match self.known {
             Ok(known) => known.problems.iter().map(|it| known.messages.get(it)).collect(),
             Err(why) => vec![why.clone()],
         };
         html! {
-            (super::top(self.view, language, "/watches"))
+            (super::top(self.view, reader, "/watches"))
             div.verdict {
                 h1 data-title=(self.title(&sentence)) data-icon=(super::verdict::icon(level))
                     data-version=(env!("CARGO_PKG_VERSION"))
                     class=[(level != VerdictLevel::Healthy).then_some("bad")] { (sentence) }
-                @for problem in &problems { p.lead { (render_message(problem, language)) } }
-                p.do { (super::home_link(&msg!(page_the_cluster), language)) }
+                @for problem in &problems { p.lead { (render_message(problem, reader)) } }
+                p.do { (super::home_link(&msg!(page_the_cluster), reader)) }
             }
             @if let Ok(known) = self.known {
-                (self.filters(language))
-                (self.status(language, known))
-                @if !known.cross_views.is_empty() { (self.cross_views(language, known)) }
-                (self.history(language, known))
+                (self.filters(reader))
+                (self.status(reader, known))
+                @if !known.cross_views.is_empty() { (self.cross_views(reader, known)) }
+                (self.history(reader, known))
             }
         }
     }
 
-    fn filters(&self, language: Language) -> Markup {
+    fn filters(&self, reader: Reader<'_>) -> Markup {
         let WatchFilter { text, only_problems, hours } = self.filter;
         html! { form.do.filter action="/watches" {
-            (hidden("lang", language.code()))
-            label { (say!(language, page_find)) " " input name="find" value=(text); }
+            (hidden("lang", reader.language.code()))
+            label { (say!(reader, page_find)) " " input name="find" value=(text); }
             label {
                 input type="checkbox" name="only" checked[*only_problems];
-                " " (say!(language, page_only_trouble))
+                " " (say!(reader, page_only_trouble))
             }
-            label { (say!(language, page_historic)) " " select name="hours" {
-                option value="" { (say!(language, page_last_lines, count = HISTORY)) }
+            label { (say!(reader, page_historic)) " " select name="hours" {
+                option value="" { (say!(reader, page_last_lines, count = HISTORY)) }
                 @for choice in HOURS {
                     option value=(choice) selected[*hours == Some(choice)] {
-                        (times::length(f64::from(choice) * 3600.0, language))
+                        (times::length(f64::from(choice) * 3600.0, reader))
                     }
                 }
             } }
-            button { (say!(language, page_show)) }
+            button { (say!(reader, page_show)) }
         } }
     }
 
-    fn status(&self, language: Language, known: &Overview) -> Markup {
+    fn status(&self, reader: Reader<'_>, known: &Overview) -> Markup {
         let rows = html! { @for watch in known.in_order() {
             @let shown = self.filter.services(watch);
             @for (row, service) in shown.iter().enumerate() {
                 tr id={ "s:" (watch.name) ":" (service.name) } {
                     @if row == 0 {
-                        th scope="row" rowspan=(shown.len()) { (self.watch(language, watch)) }
+                        th scope="row" rowspan=(shown.len()) { (self.watch(reader, watch)) }
                     }
-                    (self.service(language, (watch, service), known))
+                    (self.service(reader, (watch, service), known))
                 }
             }
         } };
         table(
             &msg!(page_status_table),
-            language,
+            reader,
             &[
                 msg!(page_watch),
                 msg!(page_service),
@@ -192,21 +198,21 @@ impl WatchesPage<'_> {
         )
     }
 
-    fn watch(&self, language: Language, watch: &WatchReport) -> Markup {
+    fn watch(&self, reader: Reader<'_>, watch: &WatchReport) -> Markup {
         let is_off = |host: &String| watch.disabled_hosts.contains(host);
         let offer = |kind: &str, name: &str, is_off| {
-            button(toggle(is_off, name), language, &format!("{kind} {name}"))
+            button(toggle(is_off, name), reader, &format!("{kind} {name}"))
         };
         html! {
             b { (watch.name) }
             @if let Some(by) = &watch.disabled {
-                p.off { (say!(language, page_disabled_by, user = by)) }
+                p.off { (say!(reader, page_disabled_by, user = by)) }
             }
             @for host in &watch.hosts {
-                @if is_off(host) { p.off { (say!(language, page_host_disabled, host)) } }
+                @if is_off(host) { p.off { (say!(reader, page_host_disabled, host)) } }
                 @else { p.soft { (host) } }
             }
-            (self.form(language, &msg!(page_change_watch), html! {
+            (self.form(reader, &msg!(page_change_watch), html! {
                 (offer("watch", &watch.name, watch.disabled.is_some()))
                 // Offer no button to disable a watch's only host: that would disable the watch.
                 @for host in watch.hosts.iter().filter(|it| watch.hosts.len() > 1 || is_off(it)) {
@@ -218,7 +224,7 @@ impl WatchesPage<'_> {
 
     fn service(
         &self,
-        language: Language,
+        reader: Reader<'_>,
         (watch, service): (&WatchReport, &WatchedService),
         known: &Overview,
     ) -> Markup {
@@ -236,11 +242,11 @@ impl WatchesPage<'_> {
             Some(ServiceHealth::Untested) => ("untested", msg!(page_untested)),
             _ => ("untested", msg!(page_untestable)),
         };
-        let moment = |at: u64| times::moment(at as f64, now, language);
+        let moment = |at: u64| times::moment(at as f64, now, reader);
         let last = service.last.map(moment);
         let next = service.next_in_s.filter(|_| watch.disabled.is_none());
         let next = next.map(|next| format!("{}:{:02}", next / 60, next % 60));
-        let detail = text(&service.detail).render(language);
+        let detail = text(&service.detail).render(reader);
         let notes = [
             service.acknowledged.as_ref().map(|user| msg!(page_acknowledged_by, user)),
             service.disabled.as_ref().map(|user| msg!(page_disabled_by, user)),
@@ -250,35 +256,35 @@ impl WatchesPage<'_> {
                 (service.name)
                 @if !service.description.is_empty() { p.soft { (service.description) } }
                 @if !service.times_us.is_empty() {
-                    p.soft { (chart::response_times(&service.times_us, language)) }
+                    p.soft { (chart::response_times(&service.times_us, reader)) }
                 }
                 @if let Some(at) = service.certificate_expires {
                     p.soft {
-                        (say!(language, page_certificate)) " "
-                        (certificates::expiry(at, now, language))
+                        (say!(reader, page_certificate)) " "
+                        (certificates::expiry(at, now, reader))
                     }
                 }
             }
             td class=(class) {
-                b { (label.render(language)) } " " (text(&service.summary).render(language))
+                b { (label.render(reader)) } " " (text(&service.summary).render(reader))
                 @if let Some(since) = service.failing_since {
-                    p { (say!(language, page_fails_since, time = moment(since))) }
+                    p { (say!(reader, page_fails_since, time = moment(since))) }
                 }
                 @for line in detail.lines() { p { (commands(line)) } }
-                @for note in notes.iter().flatten() { p { (note.render(language)) } }
-                @if service.dependency_fails { p { (say!(language, page_dependency_fails)) } }
-                (self.buttons(language, watch, service))
+                @for note in notes.iter().flatten() { p { (note.render(reader)) } }
+                @if service.dependency_fails { p { (say!(reader, page_dependency_fails)) } }
+                (self.buttons(reader, watch, service))
             }
             // On a phone, `data-label` replaces the column headings.
             @for (label, time) in [(msg!(page_last_at), last), (msg!(page_next_in), next)] {
-                td.time data-label=(label.render(language)) { (time.unwrap_or_default()) }
+                td.time data-label=(label.render(reader)) { (time.unwrap_or_default()) }
             }
         }
     }
 
-    fn buttons(&self, language: Language, watch: &WatchReport, service: &WatchedService) -> Markup {
+    fn buttons(&self, reader: Reader<'_>, watch: &WatchReport, service: &WatchedService) -> Markup {
         let subject = format!("service {} {}", watch.name, service.name);
-        let offer = |what| button(what, language, &subject);
+        let offer = |what| button(what, reader, &subject);
         let name = &service.name;
         let buttons = html! {
             // The order matters: the Enter key activates the first button.
@@ -288,23 +294,23 @@ impl WatchesPage<'_> {
             @if service.next_in_s.is_some() { (offer(("test", msg!(page_test_now, name)))) }
             (offer(toggle(service.disabled.is_some(), name)))
         };
-        self.form(language, &msg!(page_actions), buttons)
+        self.form(reader, &msg!(page_actions), buttons)
     }
 
     /// A collapsed form with these buttons, for logged-in users only.
-    fn form(&self, language: Language, title: &Message, buttons: Markup) -> Markup {
+    fn form(&self, reader: Reader<'_>, title: &Message, buttons: Markup) -> Markup {
         let query = self.filter.query();
         html! { @if self.view.user.is_some() { details {
-            summary { (title.render(language)) }
-            form.do method="post" action={ "/watch?lang=" (language.code()) (query) } {
+            summary { (title.render(reader)) }
+            form.do method="post" action={ "/watch?lang=" (reader.language.code()) (query) } {
                 (hidden("token", &self.view.token))
-                label { (say!(language, page_reason)) " " input name="why" maxlength="200"; }
+                label { (say!(reader, page_reason)) " " input name="why" maxlength="200"; }
                 (buttons)
             }
         } } }
     }
 
-    fn cross_views(&self, language: Language, known: &Overview) -> Markup {
+    fn cross_views(&self, reader: Reader<'_>, known: &Overview) -> Markup {
         // Views with failures come first.
         let all = || {
             known
@@ -332,25 +338,27 @@ impl WatchesPage<'_> {
                     ([], unknown) => ("untested", msg!(page_unwatched), unknown),
                     (failed, _) => ("fails", msg!(page_fails), failed),
                 };
-                td class=(class) { b { (label.render(language)) } " " (names.join(", ")) }
+                td class=(class) { b { (label.render(reader)) } " " (names.join(", ")) }
             } }
         } };
         table(
             &msg!(page_cross_view),
-            language,
+            reader,
             &[msg!(page_name), msg!(page_service), msg!(page_state)],
             rows,
         )
     }
 
-    fn history(&self, language: Language, known: &Overview) -> Markup {
+    fn history(&self, reader: Reader<'_>, known: &Overview) -> Markup {
         let oldest =
             self.filter.hours.map_or(0, |it| known.now.saturating_sub(u64::from(it) * 3600));
         let name = |past: &PastAlert| format!("{}/{}", past.watch, past.service);
+        // A search must not reveal what the reader may not see.
+        let summary = |past: &PastAlert| known.messages.get(&past.summary).render(reader);
         let shown = known
             .history
             .iter()
-            .filter(|it| it.time >= oldest && self.filter.finds(&[&name(it), &it.summary]));
+            .filter(|it| it.time >= oldest && self.filter.finds(&[&name(it), &summary(it)]));
         let shown = shown.take(self.filter.hours.map_or(HISTORY, |_| usize::MAX));
         let row = |past: &PastAlert| {
             let (label, details) = match past.kind.as_str() {
@@ -360,7 +368,7 @@ impl WatchesPage<'_> {
                 "disablealert" => (msg!(page_disabled), past.summary.as_str()),
                 _ => (msg!(page_fails), past.summary.as_str()),
             };
-            let details = known.messages.get(details).render(language);
+            let details = known.messages.get(details).render(reader);
             // Only ongoing failures are red.
             let watch = known.watches.iter().find(|watch| watch.name == past.watch);
             let lasts = |it: &WatchedService| {
@@ -371,15 +379,15 @@ impl WatchesPage<'_> {
                     watch.services.iter().any(|it| lasts(it) && is_red(watch, it))
                 });
             html! { tr {
-                td.time { (times::moment(past.time as f64, known.now as f64, language)) }
+                td.time { (times::moment(past.time as f64, known.now as f64, reader)) }
                 td { (name(past)) }
-                td class=[is_red.then_some("bad")] { b { (label.render(language)) } " " (details) }
+                td class=[is_red.then_some("bad")] { b { (label.render(reader)) } " " (details) }
             } }
         };
         let rows = html! { @for past in shown { (row(past)) } };
         table(
             &msg!(page_historic),
-            language,
+            reader,
             &[msg!(page_when), msg!(page_service), msg!(page_state)],
             rows,
         )
@@ -394,11 +402,11 @@ fn is_red(watch: &WatchReport, service: &WatchedService) -> bool {
 }
 
 /// A table with these columns, under a heading.
-fn table(title: &Message, language: Language, columns: &[Message], rows: Markup) -> Markup {
+fn table(title: &Message, reader: Reader<'_>, columns: &[Message], rows: Markup) -> Markup {
     html! { section {
-        h2 { (title.render(language)) }
+        h2 { (title.render(reader)) }
         table {
-            thead { tr { @for column in columns { th scope="col" { (column.render(language)) } } } }
+            thead { tr { @for column in columns { th scope="col" { (column.render(reader)) } } } }
             tbody { (rows) }
         }
     } }
@@ -409,6 +417,6 @@ fn toggle(is_off: bool, name: &str) -> (&'static str, Message) {
     if is_off { ("enable", msg!(page_enable, name)) } else { ("disable", msg!(page_disable, name)) }
 }
 
-fn button((what, label): (&str, Message), language: Language, subject: &str) -> Markup {
-    html! { button name="do" value={ (what) " " (subject) } { (label.render(language)) } }
+fn button((what, label): (&str, Message), reader: Reader<'_>, subject: &str) -> Markup {
+    html! { button name="do" value={ (what) " " (subject) } { (label.render(reader)) } }
 }
