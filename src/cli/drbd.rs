@@ -171,6 +171,9 @@ fn resolve(place: &DaemonArgs, name: &str, keep: &str, sure: bool) -> Result<Str
     let data = drbd::picture()?
         .of(name)
         .ok_or_else(|| format!("{name} is down here: run `drbdadm up {name}`"))?;
+    if let Ok(volume) = latido_storage::volume::VolumeRecord::read(name) {
+        volume.protect()?;
+    }
     let kept = me == keep;
     let mut groups = report.iter().flat_map(|report| groups_with(report, name));
     if let Some(group) = groups.find(|group| group.owner.as_ref() == Some(&me)).map(|it| &it.name)

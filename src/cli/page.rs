@@ -51,7 +51,7 @@ enum UserCommand {
         /// User name.
         name: String,
     },
-    /// Remove a user; takes effect within 30 seconds.
+    /// Remove a user, and end their sessions on this node.
     Remove {
         /// User name.
         name: String,

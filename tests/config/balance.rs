@@ -24,12 +24,26 @@ fn refuses(before: &str, cases: &[&str]) {
 }
 
 #[test]
+fn connections_are_synced_on_the_lan_only_on_request() {
+    let cable = "[[link]]\nudp = 'broadcast'\ninterface = 'eth7'\ndirect = true";
+    for (more, interface, warns) in [
+        ("", None, true),
+        ("[ipvs]\nsync = false", None, false),
+        ("[ipvs]\nsync = true", Some("eth0"), false),
+        (cable, Some("eth7"), false),
+    ] {
+        let (_dir, loaded) = with(&format!("{LISTEN}\n{SERVERS}\n{more}"));
+        assert_eq!(good(&loaded).balance.sync.as_ref().map(|it| &*it.interface), interface);
+        assert_eq!(said(&loaded).contains("no direct cable for connection sync"), warns);
+    }
+}
+
+#[test]
 fn two_keys_are_enough() {
     let (_dir, loaded) = with(&format!("{LISTEN}\n{SERVERS}"));
     let config = good(&loaded);
     let rules = "-A -t 192.168.0.20:80 -s wlc\n-a -t 192.168.0.20:80 -r 192.168.0.31:80 -g -w 1\n";
     assert_eq!(config.balance.rules(), rules);
-    assert_eq!(config.balance.sync.as_ref().unwrap().interface, "eth0");
     assert_eq!(config.groups[0].resources[2].name, "balance");
 }
 

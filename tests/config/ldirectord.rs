@@ -170,7 +170,7 @@ fn check_and_migrate_read_the_file() {
     let (_dir, loaded) = Dir::toml(&format!("{TOML}{tables}"));
     let balance = &good(&loaded).balance;
     assert_eq!(sorted(&balance.rules()), sorted(&fixture("shop-fwmark", "EXPECT")));
-    assert!(balance.sync.is_some() && balance.maintenance_dir.is_some(), "{tables}");
+    assert!(!tables.contains("sync") && balance.maintenance_dir.is_some(), "{tables}");
 
     dir.write("l.cf", format!("{WEB} sheduler=rr"));
     let (code, text, _) = latido("check --json --ldirectord", &file);

@@ -9,7 +9,7 @@ fn with(resources: &str) -> (Dir, Loaded) {
 fn volumes_are_written_back_as_they_were_read() {
     let (_dir, loaded) = with(
         r#"{ volume = "/srv/vault/", size = "4 GB", store = "/ssd", kill_timeout = "9s" },
-           { volume = ["/srv/a", "/srv/b"], device = "/dev/sda3", flush = "always", compare = false },
+           { volume = ["/srv/a", "/srv/b"], device = "/dev/sda3", compare = false, encrypt = false },
            { ocf = "heartbeat:x", volume = "a parameter", compose = "another" }"#,
     );
     let config = good(&loaded);

@@ -331,7 +331,8 @@ const MANUAL: &str = include_str!("../../docs/configuration.md");
 const UNSAMPLED: [&str; 7] =
     ["[[fence]]", "[[program]]", "[[balance]]", "[ipvs]", "[[watch]]", "[monitor]", "witness.toml"];
 /// The same for single keys. `takeover_max` is used only by `check`.
-const UNSAMPLED_KEYS: &str = "takeover_max replaces compose engine params volume size store flush compare ipvs verify enable";
+const UNSAMPLED_KEYS: &str = "takeover_max replaces compose engine params volume size store flush compare \
+                              encrypt ipvs verify enable";
 
 #[track_caller]
 pub(crate) fn is_written_whole(dir: &Dir, loaded: &Loaded) {

@@ -20,6 +20,8 @@ pub struct VolumeReport {
     pub free_bytes: Option<u64>,
     /// What a running resync still has to compare.
     pub behind_bytes: u64,
+    /// Its replication passes only in IPsec's ESP.
+    pub encrypted: bool,
     /// What needs attention, each with its fix. The reason for a missing copy comes first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,

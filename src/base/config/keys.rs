@@ -52,6 +52,16 @@ pub fn tickle_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido tickle key v1", frame_key)
 }
 
+/// The key from which the keys of volumes are derived.
+pub fn volume_key(frame_key: &[u8; 32]) -> [u8; 32] {
+    key_for(b"latido volume key v1", frame_key)
+}
+
+/// Up to 8,160 bytes of key material for one `context`, from a [`volume_key`].
+pub fn esp_key<const N: usize>(key: &[u8; 32], context: &[u8]) -> [u8; N] {
+    key_for(&[b"latido esp key v1 ", context].concat(), key)
+}
+
 impl ClusterKeys {
     /// Derives a companion's keys with `make`, such as `sync_key`. The active key comes first.
     pub fn derived(&self, make: fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])> {
@@ -61,11 +71,11 @@ impl ClusterKeys {
     }
 }
 
-fn key_for(purpose: &[u8], frame_key: &[u8; 32]) -> [u8; 32] {
-    let mut key = [0; 32];
+fn key_for<const N: usize>(purpose: &[u8], frame_key: &[u8; 32]) -> [u8; N] {
+    let mut key = [0; N];
     Hkdf::<Sha256>::new(None, frame_key)
         .expand(purpose, &mut key)
-        .expect("32 bytes are far less than HKDF's limit of 255 * 32");
+        .expect("keys are far shorter than HKDF's limit of 255 * 32 bytes");
     key
 }
 
@@ -140,6 +150,14 @@ pub(super) fn read_except(
         report.error(At::file(file), message, format!("chmod 600 {}", path.display()));
     }
     parse(report, file, &text)
+}
+
+/// The keys in the text of a key file, if it is valid.
+pub fn of_text(text: &str) -> Option<ClusterKeys> {
+    let mut report = Diagnostics::default();
+    let file = report.file(Path::new("keys"), &blank_out(text));
+    let text = files::plain(&mut report, file, text, Syntax::Words);
+    parse(&mut report, file, &text)
 }
 
 /// Parses the text of a key file that is registered as `file`.

@@ -33,6 +33,8 @@ pub struct VolumeConfig {
     pub flush: VolumeFlush,
     /// Whether to report differences between the nodes that would break its data.
     pub compare: bool,
+    /// Whether its replication is encrypted on a link that is no direct cable.
+    pub encrypt: bool,
 }
 
 /// The storage under a volume.
@@ -168,5 +170,6 @@ impl VolumeConfig {
             .optional("interface", self.interface.as_ref())
             .put_if(self.flush == VolumeFlush::Second, "flush", "second")
             .changed("compare", self.compare, true)
+            .changed("encrypt", self.encrypt, true)
     }
 }

@@ -7,7 +7,7 @@
 //! # Adding a kind
 //!
 //! 1. Create the crate. List it in the root `Cargo.toml`, `src/daemon/resource/Cargo.toml` and
-//!    `ARCHITECTURE.md`, and in `tests/tidy/threads.rs` if it starts threads.
+//!    `ARCHITECTURE.md`, and its threads in `src/base/platform/threads.rs`.
 //! 2. Implement `word`, `has`, `settings` and `act` of [`KindDriver`], and add the driver to
 //!    `src/daemon/resource/kinds.rs`. Monitoring is the action [`NativeAction::Status`].
 //! 3. Put its settings into `src/base/config/resource_kinds.rs`, as a variant of `ResourceSpec`.

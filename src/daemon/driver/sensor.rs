@@ -4,7 +4,7 @@ use latido_api::checks::ChecksReport;
 use latido_api::problems::NodeProblem;
 use latido_api::protocol::{ControlReply, Order};
 use latido_api::{Level, report::Report};
-use latido_config::{NodeConfig, Resource};
+use latido_config::{ClusterKeys, NodeConfig, Resource};
 use latido_core::Cluster;
 use latido_core::id::GroupId;
 use latido_messages::Message;
@@ -30,6 +30,8 @@ impl NodeLog {
 pub struct SensorContext<'a> {
     /// The active configuration. A reload that changes it restarts the engine.
     pub config: &'a NodeConfig,
+    /// Reads the keys in force, which a reload changes without a restart. It may block.
+    pub current_keys: Arc<dyn Fn() -> Option<ClusterKeys> + Send + Sync>,
     /// This node's index in it.
     pub me: usize,
     /// The runtime directory.

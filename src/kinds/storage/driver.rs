@@ -80,7 +80,7 @@ impl KindDriver for StorageDriver {
     }
 
     fn shut_down(&self, config: &NodeConfig) {
-        volume::detach_at_shutdown(&config.volumes);
+        volume::shut_down(&config.volumes);
     }
 }
 

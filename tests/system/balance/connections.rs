@@ -8,7 +8,7 @@ use std::net::{Shutdown, TcpStream};
 #[test]
 fn no_connection_is_lost_without_notice() {
     uml::inside(&[], || {
-        let ipvs = "[ipvs]\ntcp_timeout = '8h'\nudp_timeout = '9s'";
+        let ipvs = "[ipvs]\nsync = true\ntcp_timeout = '8h'\nudp_timeout = '9s'";
         scenes!(
             Site::new(lan_servers())
                 .with_direct_routing(&(MANUAL_GROUP.to_owned() + &web_service(ipvs))),

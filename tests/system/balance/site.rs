@@ -206,7 +206,9 @@ impl Site {
     }
 
     pub(super) fn configure(&self, node: &str, tables: &str) {
-        self.write(node, "latido.toml", &format!("{}{tables}", self.cluster));
+        // These directors have no direct cable.
+        let sync = if tables.contains("[ipvs]") { "" } else { "\n[ipvs]\nsync = true\n" };
+        self.write(node, "latido.toml", &format!("{}{tables}{sync}", self.cluster));
         self.write(node, "keys", &key_file());
     }
 

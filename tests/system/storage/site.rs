@@ -141,9 +141,8 @@ impl Site {
     pub(super) fn start_client(&self, program: &str, file: &str) -> Child {
         self.switch("ip link set lan address 52:54:00:09:00:09");
         self.switch("ip address add 192.168.0.9/24 dev lan");
-        let [nsenter, place] = self.enter();
-        let mut command = Command::new(nsenter);
-        command.args([&place, "/usr/bin/python3", "-c", program]).stdin(Stdio::piped());
+        let mut command = self.on_switch("/usr/bin/python3");
+        command.args(["-c", program]).stdin(Stdio::piped());
         command.args([0, 1].map(|node| self.kernels[node].shared().join(file)));
         command.spawn().expect("python3")
     }
@@ -225,10 +224,17 @@ impl Site {
         ["nsenter".to_owned(), format!("--net=/proc/{}/ns/net", self.switches.id())]
     }
 
+    /// A program that runs on the switches.
+    pub(super) fn on_switch(&self, program: &str) -> Command {
+        let [nsenter, place] = self.enter();
+        let mut command = Command::new(nsenter);
+        command.args([&place, program]);
+        command
+    }
+
     /// Runs a shell command on the switches.
     pub(super) fn switch(&self, line: &str) {
-        let [program, place] = self.enter();
-        let done = Command::new(program).args([&place, "sh", "-c", line]).output();
+        let done = self.on_switch("sh").args(["-c", line]).output();
         assert!(done.as_ref().is_ok_and(|done| done.status.success()), "{line}: {done:?}");
     }
 

@@ -1,6 +1,6 @@
 //! Validation of virtual services, whichever file they were read from.
 use super::{BalanceConfig, ConnectionSync, IpvsPart, SERVERS_MAX, SERVICES_MAX, VirtualService};
-use crate::diagnostic::{At, Diagnostics};
+use crate::diagnostic::{At, Diagnostics, Located};
 use crate::raw::{Raw, RawGroup, RawResource};
 use crate::suggest::did_you_mean;
 use crate::{Check, Medium, Monitoring, ResourceSpec, files, name_hash};
@@ -35,6 +35,8 @@ pub enum SyncChoice {
     /// Nowhere.
     #[default]
     Off,
+    /// On a direct cable, if there are virtual services: sync messages are not authenticated.
+    OnCable,
     /// On the best heartbeat interface, if there are virtual services.
     Automatic,
     /// On this interface.
@@ -69,7 +71,15 @@ pub(crate) fn complete(raw: &mut Raw, report: &mut Diagnostics) -> BalanceConfig
             report.warning(first.at, message, "add `[ipvs]` with `sync = \"eth0\"`, or `false`");
             None
         }),
-        (SyncChoice::Off | SyncChoice::Automatic, _) => None,
+        (SyncChoice::OnCable, Some(first)) => cable_interface(raw).or_else(|| {
+            let message = "no direct cable for connection sync: a takeover breaks open connections";
+            let fix = "add a `udp` link with `direct = true`. Or add `[ipvs]` with `sync = false`, \
+                       or with `sync = true` if you trust the LAN: anyone there can then see and \
+                       redirect the connections";
+            report.warning(first.at, message, fix);
+            None
+        }),
+        (SyncChoice::Off | SyncChoice::OnCable | SyncChoice::Automatic, _) => None,
     };
     let id = sync_id.unwrap_or(name_hash(&raw.cluster).to_le_bytes()[0].max(1));
     BalanceConfig {
@@ -80,13 +90,21 @@ pub(crate) fn complete(raw: &mut Raw, report: &mut Diagnostics) -> BalanceConfig
     }
 }
 
-/// Chooses the interface for connection sync, which needs IP. A direct cable is preferred, because
-/// sync messages are not authenticated.
-fn sync_interface(raw: &Raw) -> Option<String> {
+/// The links between the nodes that have IP, which connection sync needs.
+fn udp_links(raw: &Raw) -> impl Iterator<Item = &Located<Medium>> {
     let has_ip = |it: &Medium| !matches!(it, Medium::Ethernet { .. } | Medium::Serial { .. });
-    let udp = raw.links.iter().filter(|link| has_ip(&link.value));
-    let udp = udp.filter(|link| raw.to_witnesses.iter().all(|(at, _)| *at != link.at));
-    let best = udp.min_by_key(|link| !raw.direct.contains(&link.at));
+    let udp = raw.links.iter().filter(move |link| has_ip(&link.value));
+    udp.filter(|link| raw.to_witnesses.iter().all(|(at, _)| *at != link.at))
+}
+
+fn cable_interface(raw: &Raw) -> Option<String> {
+    let cable = udp_links(raw).find(|link| raw.direct.contains(&link.at))?;
+    cable.value.interface().map(str::to_owned)
+}
+
+/// Chooses the interface for connection sync, a direct cable if there is one.
+fn sync_interface(raw: &Raw) -> Option<String> {
+    let best = udp_links(raw).min_by_key(|link| !raw.direct.contains(&link.at));
     best.and_then(|link| link.value.interface()).map(str::to_owned).or_else(|| {
         let mut resources = raw.groups.iter().flat_map(|group| &group.resources);
         resources.find_map(|resource| match &resource.kind {

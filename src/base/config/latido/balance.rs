@@ -60,12 +60,12 @@ pub fn virtual_services_of(text: &str) -> Result<Vec<VirtualService>, String> {
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> RawBalance {
     let tables = document.tables("balance", "[[balance]]", report);
     let services = tables.iter().filter_map(|table| service(table, report)).collect();
-    let mut raw = RawBalance { services, sync: SyncChoice::Automatic, ..RawBalance::default() };
+    let mut raw = RawBalance { services, sync: SyncChoice::OnCable, ..RawBalance::default() };
     let Some(table) = document.table("ipvs", "[ipvs]", report) else { return raw };
     table.only(keys_of("[ipvs]"), report);
     if let Some(value) = table.value("sync") {
         match value.value {
-            DeValue::Boolean(true) => {}
+            DeValue::Boolean(true) => raw.sync = SyncChoice::Automatic,
             DeValue::Boolean(false) => raw.sync = SyncChoice::Off,
             DeValue::String(name) => match values::interface(name) {
                 Ok(()) => raw.sync = SyncChoice::On(name.to_string()),

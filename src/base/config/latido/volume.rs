@@ -9,7 +9,7 @@ use std::time::Duration;
 
 /// The keys of a volume besides `volume`.
 pub(super) const KEYS: &[&str] =
-    &["size", "device", "store", "name", "interface", "flush", "compare"];
+    &["size", "device", "store", "name", "interface", "flush", "compare", "encrypt"];
 const NAME_MAX: usize = 32;
 const PATHS_MAX: usize = 16;
 /// Directories that a node needs without its volumes. No volume may contain or be inside one.
@@ -61,6 +61,7 @@ pub(super) fn read(
         interface: interface.map(|name| name.value),
         flush: read_flush(table, report),
         compare: table.boolean("compare", report).unwrap_or(true),
+        encrypt: table.boolean("encrypt", report).unwrap_or(true),
     };
     check_backing(table, &volume, others, report);
     (report.errors() == errors).then_some(volume)

@@ -127,7 +127,7 @@ fn replace_sync(resource: &mut RawResource, raw: &mut RawBalance, report: &mut D
     };
     let differs = match &raw.sync {
         SyncChoice::On(first) => first != interface || raw.sync_id != Some(id),
-        SyncChoice::Off | SyncChoice::Automatic => {
+        SyncChoice::Off | SyncChoice::OnCable | SyncChoice::Automatic => {
             (raw.sync, raw.sync_id) = (SyncChoice::On(interface.to_owned()), Some(id));
             false
         }

@@ -49,3 +49,5 @@ netlink-add-route = add { $route }
 netlink-change-route = change { $route }
 netlink-remove-route = remove { $route }
 netlink-address = { $address }/{ $prefix } on interface { $index }
+netlink-edit-ipsec = change an IPsec key or policy
+netlink-list-ipsec = list the IPsec keys and policies

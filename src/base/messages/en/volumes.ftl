@@ -20,7 +20,17 @@ volume-no-program = { $program } is missing: install the package { $package }
 volume-no-module = the kernel { $kernel } has no module { $module }. After a kernel update, reboot. On Ubuntu,
     install the package linux-modules-extra-{ $kernel }; on RHEL, ELRepo's kmod-drbd9x
 volume-disconnected = it is not replicated, because { $peer } does not answer at { $address }. If that node is
-    running, check the cable and the firewall; if its address has changed, run `latido volume create`
+    running, check the cable, and that the firewalls allow this port for TCP and UDP, and the protocol ESP; if its
+    address has changed, run `latido volume create`
+volume-cannot-encrypt = this kernel cannot encrypt its replication ({ $why }). It needs the modules xfrm_user,
+    esp4 or esp6, chacha20poly1305 and seqiv. To accept cleartext, set `encrypt = false` in the volume
+volume-needs-esp = Its encryption also needs UDP port { $port } and the protocol ESP (50) between the nodes:
+    `latido doctor` names the rules
+volume-no-key-port = cannot agree on encryption keys at UDP { $address }: { $error }. End the program that has this port
+volume-cleartext-peer = its replication is not encrypted, because { $peer } runs version 0.4.0: run `latido upgrade`
+volume-cleartext-probe = its replication is not encrypted yet, because no test packet passes to and from { $peer }.
+    Latido must run there, and both firewalls must allow UDP port { $port } and the protocol ESP (50):
+    `latido doctor` names the rules. To accept cleartext, set `encrypt = false` in the volume
 volume-peer-stalls = replication is paused, because { $peer } is too slow to confirm writes. Check its disk with
     `dmesg`, and the network's MTU. Latido tries again within ten minutes
 volume-file-replaced = { $path } or its metadata was copied or moved to another disk while in use, and lacks the

@@ -58,3 +58,5 @@ netlink-add-route = añadir { $route }
 netlink-change-route = cambiar { $route }
 netlink-remove-route = quitar { $route }
 netlink-address = { $address }/{ $prefix } en la interfaz { $index }
+netlink-edit-ipsec = cambiar una clave o política de IPsec
+netlink-list-ipsec = listar las claves y políticas de IPsec

@@ -20,7 +20,20 @@ volume-no-program = falta { $program }: instale el paquete { $package }
 volume-no-module = el núcleo { $kernel } no tiene el módulo { $module }. Tras actualizar el núcleo, reinicie. En
     Ubuntu, instale el paquete linux-modules-extra-{ $kernel }; en RHEL, kmod-drbd9x de ELRepo
 volume-disconnected = no se replica, porque { $peer } no responde en { $address }. Si ese nodo está en marcha,
-    revise el cable y el cortafuegos; si su dirección ha cambiado, ejecute `latido volume create`
+    revise el cable, y que los cortafuegos permitan este puerto por TCP y UDP, y el protocolo ESP; si su dirección ha
+    cambiado, ejecute `latido volume create`
+volume-cannot-encrypt = este núcleo no puede cifrar su replicación ({ $why }). Necesita los módulos xfrm_user,
+    esp4 o esp6, chacha20poly1305 y seqiv. Para aceptar texto sin cifrar, ponga `encrypt = false` en el volumen
+volume-needs-esp = Su cifrado necesita además el puerto UDP { $port } y el protocolo ESP (50) entre los nodos:
+    `latido doctor` indica las reglas
+volume-no-key-port = no se pueden acordar las claves de cifrado en UDP { $address }: { $error }. Termine el programa
+    que ocupa ese puerto
+volume-cleartext-peer = su replicación no está cifrada, porque { $peer } ejecuta la versión 0.4.0: ejecute
+    `latido upgrade`
+volume-cleartext-probe = su replicación aún no está cifrada, porque los paquetes de prueba no van y vuelven de
+    { $peer }. Latido debe estar en marcha allí, y ambos cortafuegos deben permitir el puerto UDP { $port } y el
+    protocolo ESP (50): `latido doctor` indica las reglas. Para aceptar texto sin cifrar, ponga `encrypt = false` en
+    el volumen
 volume-peer-stalls = la replicación está en pausa, porque { $peer } tarda demasiado en confirmar las escrituras.
     Revise su disco con `dmesg` y la MTU de la red. Latido lo reintenta en diez minutos como máximo
 volume-file-replaced = { $path } o sus metadatos se copiaron o movieron a otro disco mientras estaban en uso, y les

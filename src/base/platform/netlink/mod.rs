@@ -16,6 +16,7 @@ mod route;
 mod rule;
 mod sockets;
 mod table;
+mod xfrm;
 
 pub use address::{Flags, IfAddress, Lifetime, Scope};
 pub use conntrack::{TranslatedTcp, forget_translations, translated_tcp};
@@ -28,6 +29,7 @@ pub use route::KernelRoute;
 pub use rule::RoutingRule;
 pub use sockets::{TcpEnds, TcpSocket, tcp_connections, tcp_listeners, unfinished_tcp};
 pub use table::{DropRoute, TableRoute};
+pub use xfrm::{EspAssociation, EspKey, EspPolicy, EspSocket};
 
 use codec::{NetlinkRequest, attributes, message, text, u32_at};
 use latido_messages::{Message, msg};

@@ -6,6 +6,7 @@ use crate::state::facts::Facts;
 use crate::supervisor;
 use latido_driver::state::SensorEvent;
 use latido_driver::{KindSensors, NodeLog, SensorContext};
+use latido_node::run_dir::last_good;
 use latido_platform::mailbox::Sender;
 use latido_platform::threads;
 use latido_resource::Orders;
@@ -61,8 +62,10 @@ impl Startup<'_> {
         orders: Orders,
     ) -> io::Result<KindSensors> {
         let logger = self.logger.clone();
+        let (source, runtime) = (self.config.source.clone(), self.runtime.path().to_owned());
         let cx = SensorContext {
             config: self.config,
+            current_keys: Arc::new(move || Some(last_good::active_config(&source, &runtime)?.keys)),
             me: self.me,
             runtime: self.runtime.path(),
             state_dir: &self.options.state_dir,

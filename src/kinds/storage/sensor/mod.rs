@@ -66,6 +66,10 @@ impl KindSensor for StorageSensor {
         self.board.show(cluster);
     }
 
+    fn observe_frame(&self, cluster: &Cluster, from: latido_core::id::NodeId) {
+        self.board.note_version(cluster, from);
+    }
+
     fn report(&self, to: &mut Report) {
         for group in &mut to.groups {
             group.health.volumes = self.volumes.of(&group.name, &mut to.messages);

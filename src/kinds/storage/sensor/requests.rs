@@ -1,14 +1,17 @@
 //! The core's conclusions about disks, which the event loop shares with the threads for DRBD and
 //! volumes.
+use latido_api::versions;
 use latido_config::name_hash;
 use latido_core::Cluster;
 use latido_core::id::NodeId;
+use latido_core::limits::VOTERS_MAX;
 use latido_core::outdating::{CopyStanding, CopyVotes, Exchange};
 use latido_core::wire::NameHash;
 use latido_platform::process::Wake;
 use latido_platform::thread::lock;
 use std::io;
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The core's state for one disk and one peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -22,6 +25,8 @@ pub(super) struct PairState {
 pub(super) struct DiskRequests {
     pairs: Vec<(NameHash, NodeId)>,
     states: Mutex<Vec<PairState>>,
+    /// By node: its heartbeats name a version whose volumes are not encrypted.
+    too_old: [AtomicBool; VOTERS_MAX],
     /// Set when the core's state or DRBD's state has changed.
     pub(super) wake: Wake,
 }
@@ -34,7 +39,7 @@ pub(super) fn disk_id(name: &str) -> NameHash {
 impl DiskRequests {
     pub(super) fn new(pairs: Vec<(NameHash, NodeId)>) -> io::Result<DiskRequests> {
         let states = Mutex::new(vec![PairState::default(); pairs.len()]);
-        Ok(DiskRequests { pairs, states, wake: Wake::new()? })
+        Ok(DiskRequests { pairs, states, too_old: Default::default(), wake: Wake::new()? })
     }
 
     /// Publishes the core's state. Never blocks: the next loop iteration retries.
@@ -53,6 +58,16 @@ impl DiskRequests {
                 self.wake.set();
             }
         }
+    }
+
+    /// Notes the version of a peer whose frame has arrived. Never blocks.
+    pub(super) fn note_version(&self, cluster: &Cluster, node: NodeId) {
+        let is_too_old = versions::of_peer(cluster, node).is_some_and(|it| it < [0, 5, 0]);
+        self.too_old[node.index()].store(is_too_old, Ordering::Relaxed);
+    }
+
+    pub(super) fn cannot_encrypt(&self, node: usize) -> bool {
+        self.too_old.get(node).is_some_and(|it| it.load(Ordering::Relaxed))
     }
 
     /// The state of each pair, in the order given to [`DiskRequests::new`].

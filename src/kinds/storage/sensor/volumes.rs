@@ -1,9 +1,11 @@
-//! The supervision of the process that keeps each volume, its latest report, and the exchange of
-//! its stamp for the core's verdict.
+//! The supervision of the process that keeps each volume, its latest report, and what it needs
+//! from the engine.
 use super::requests::{DiskRequests, disk_id};
-use crate::volume::{KeeperReport, KeeperTask, uses_host_system};
+use crate::volume::{KeeperInput, KeeperReport, KeeperTask, uses_host_system};
 use latido_api::volumes::VolumeReport;
-use latido_core::outdating::{CopyInput, Stamp, StampVerdict};
+use latido_config::ClusterKeys;
+use latido_config::keys::volume_key;
+use latido_core::outdating::{CopyInput, Stamp};
 use latido_core::wire::NameHash;
 use latido_driver::SensorContext;
 use latido_driver::state::SensorEvent;
@@ -29,6 +31,8 @@ const RESTART: RespawnPolicy =
 const SILENCE: Duration = Duration::from_secs(60);
 /// Shorter than the keeper's own interval, so that it has a verdict by its next turn.
 const POLL_INTERVAL: Duration = Duration::from_millis(700);
+/// The interval at which a rotation of the cluster key is noticed.
+const KEYS_INTERVAL: Duration = Duration::from_secs(10);
 /// How long the daemon's start waits for its volumes, so that their state is known before a claim.
 const FIRST_ATTACH: Duration = Duration::from_secs(3);
 
@@ -65,17 +69,25 @@ pub(super) fn start(
     let reports = VolumeReports::default();
     let (waiting, all_reported) = channel();
     for (volume, group) in cx.config.volumes_on(cx.me) {
-        let task = KeeperTask { volume: volume.clone(), uses_host_system: uses_host_system(group) };
+        let cables = cx.config.links.iter().filter(|link| link.direct);
+        let task = KeeperTask {
+            volume: volume.clone(),
+            uses_host_system: uses_host_system(group),
+            cables: cables.filter_map(|it| it.medium.interface().map(str::to_owned)).collect(),
+        };
         let (reports, waiting) = (reports.clone(), waiting.clone());
         reports.set(&group.name, unknown(&task, None));
-        let stamps = StampRelay {
+        let relay = KeeperRelay {
             disk: disk_id(&volume.name),
             board: board.clone(),
             senses: cx.events.clone(),
             stamp: None,
+            peer: group.prefer.iter().copied().find(|node| *node != cx.me).unwrap_or(cx.me),
+            keys: (cx.config.keys.derived(volume_key), Instant::now()),
+            current_keys: cx.current_keys.clone(),
             keeper: None,
         };
-        threads::VOLUME.start(move || supervise(&task, &reports, stamps, Some(waiting)))?;
+        threads::VOLUME.start(move || supervise(&task, &reports, relay, Some(waiting)))?;
     }
     drop(waiting);
     if cx.is_first {
@@ -89,41 +101,65 @@ fn unknown(task: &KeeperTask, why: Option<Message>) -> KeeperReport {
     KeeperReport { volume: VolumeReport::named(&task.volume.name), problems, stamp: Stamp::Pending }
 }
 
-/// Passes the keeper's stamp to the core, and the core's verdict back.
-struct StampRelay {
+/// Passes the keeper's stamp to the core, and its [`KeeperInput`] to the keeper.
+struct KeeperRelay {
     disk: NameHash,
     board: Arc<DiskRequests>,
     senses: mailbox::Sender<SensorEvent>,
     /// What the core was last given.
     stamp: Option<Stamp>,
     /// The keeper's standard input, and what it was last given.
-    keeper: Option<(OwnedFd, (Stamp, StampVerdict))>,
+    keeper: Option<(OwnedFd, KeeperInput)>,
+    /// The index of the node with the other copy.
+    peer: usize,
+    /// The keys, and when they were read.
+    keys: (Vec<(u8, [u8; 32])>, Instant),
+    current_keys: Arc<dyn Fn() -> Option<ClusterKeys> + Send + Sync>,
 }
 
-impl StampRelay {
+impl KeeperRelay {
     fn give_stamp(&mut self, stamp: Stamp) {
         if self.stamp.replace(stamp) != Some(stamp) {
             self.senses.put(SensorEvent::Copy(self.disk, CopyInput::Stamp(stamp)));
         }
     }
 
-    /// If the pipe is full, the next call tries again. Such a short write is never split.
-    fn give_verdict(&mut self) {
+    fn input(&mut self) -> KeeperInput {
+        if self.keys.1.elapsed() >= KEYS_INTERVAL {
+            self.keys.1 = Instant::now();
+            if let Some(keys) = (self.current_keys)() {
+                self.keys.0 = keys.derived(volume_key);
+            }
+        }
         let standing = self.board.standing(self.disk);
-        let verdict = (standing.stamp, standing.verdict);
-        if let Some((input, given)) = self.keeper.as_mut().filter(|(_, given)| *given != verdict)
-            && let Ok(bytes) = serde_json::to_vec(&verdict)
-            && rustix::io::write(input, &bytes).is_ok()
+        KeeperInput {
+            verdict: (standing.stamp, standing.verdict),
+            keys: self.keys.0.clone(),
+            is_peer_too_old: self.board.cannot_encrypt(self.peer),
+        }
+    }
+
+    /// If the pipe is full, the next call tries again. Such a short write is never split.
+    fn give_input(&mut self) {
+        let new = self.input();
+        if let Some((pipe, given)) = self.keeper.as_mut().filter(|(_, given)| *given != new)
+            && let Ok(bytes) = serde_json::to_vec(&new)
+            && rustix::io::write(pipe, &bytes).is_ok()
         {
-            *given = verdict;
+            *given = new;
         }
     }
 }
 
 /// Returns the keeper's standard input.
-fn spawn(task: &KeeperTask, keeper: &mut SupervisedChild) -> io::Result<OwnedFd> {
+fn spawn(
+    task: &KeeperTask,
+    first: &KeeperInput,
+    keeper: &mut SupervisedChild,
+) -> io::Result<OwnedFd> {
     let command = own_command("volume-keeper");
-    let (child, pipe, input) = spawn_with_input(command, &serde_json::to_vec(task)?)?;
+    let bytes = [serde_json::to_vec(task)?, serde_json::to_vec(first)?].concat();
+    let (child, pipe, input) = spawn_with_input(command, &bytes)?;
     let label = format!("volume {}", task.volume.name);
     let output = ScriptOutput::new(pipe, module_path!(), label, log::Level::Warn);
     keeper.started(child, output.with_records());
@@ -134,12 +170,12 @@ fn spawn(task: &KeeperTask, keeper: &mut SupervisedChild) -> io::Result<OwnedFd>
 fn supervise(
     task: &KeeperTask,
     reports: &VolumeReports,
-    mut stamps: StampRelay,
+    mut relay: KeeperRelay,
     mut waiting: Option<Sender<()>>,
 ) {
     let (mut keeper, mut last_heard) = (SupervisedChild::new(RESTART), Instant::now());
     let mut logged = Vec::new();
-    let mut publish = |report: KeeperReport, stamps: &mut StampRelay| {
+    let mut publish = |report: KeeperReport, relay: &mut KeeperRelay| {
         let stamp = report.stamp;
         for problem in report.problems.iter().filter(|it| !logged.contains(*it)) {
             log::warn!("volume {}: {problem}", task.volume.name);
@@ -147,31 +183,32 @@ fn supervise(
         logged.clone_from(&report.problems);
         reports.set(&task.volume.group, report);
         waiting.take();
-        stamps.give_stamp(stamp);
+        relay.give_stamp(stamp);
     };
     loop {
         if keeper.is_due() {
             last_heard = Instant::now();
-            match spawn(task, &mut keeper) {
-                Ok(input) => stamps.keeper = Some((input, Default::default())),
+            let first = relay.input();
+            match spawn(task, &first, &mut keeper) {
+                Ok(pipe) => relay.keeper = Some((pipe, first)),
                 Err(error) => {
-                    publish(unknown(task, Some(Message::from(&error))), &mut stamps);
+                    publish(unknown(task, Some(Message::from(&error))), &mut relay);
                     keeper.back_off();
                 }
             }
         }
         wait_readable(&[keeper.output_fd(), keeper.exit_fd()], Some(POLL_INTERVAL));
-        stamps.give_verdict();
+        relay.give_input();
         if keeper.read_output()
             && let Ok(report) = serde_json::from_slice(keeper.record())
         {
             last_heard = Instant::now();
-            publish(report, &mut stamps);
+            publish(report, &mut relay);
         }
         let hung = (last_heard.elapsed() > SILENCE).then(|| keeper.kill()).flatten();
         if let Some(run) = hung.or_else(|| Some(keeper.reap()?.1)) {
-            publish(unknown(task, Some(run.explain("latido volume-keeper".into()))), &mut stamps);
-            stamps.keeper = None;
+            publish(unknown(task, Some(run.explain("latido volume-keeper".into()))), &mut relay);
+            relay.keeper = None;
             keeper.reset_if_stable(run.uptime);
             keeper.back_off();
         }

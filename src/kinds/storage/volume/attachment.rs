@@ -57,6 +57,24 @@ impl VolumeLock {
         Ok(VolumeLock { _file: locked.map_err(about(VOLUMES_RUN_DIR.as_ref()))? })
     }
 
+    /// Takes the lock unless a command has it for long.
+    fn take_soon(name: &str) -> Option<VolumeLock> {
+        let start = Instant::now();
+        loop {
+            let lock = Self::try_take(name);
+            if lock.is_some() || start.elapsed() > RELEASE_TIMEOUT {
+                return lock;
+            }
+            std::thread::sleep(poll_pause(start.elapsed()));
+        }
+    }
+
+    /// The lock that all keepers share while they live. `latido upgrade` waits for it.
+    pub(super) fn share_among_keepers() -> std::io::Result<VolumeLock> {
+        let file = Self::open("all.keepers")?;
+        file.lock_shared().map(|()| VolumeLock { _file: file })
+    }
+
     /// Takes the lock if it is free.
     pub(super) fn try_take(name: &str) -> Option<VolumeLock> {
         Self::open(name).ok().filter(|it| it.try_lock().is_ok()).map(|_file| VolumeLock { _file })
@@ -73,18 +91,22 @@ pub fn attach_ready(name: &str) -> Result<(), Message> {
     if drbd::picture()?.of(name).is_none() { record.attach() } else { Ok(()) }
 }
 
-/// Detaches the volumes if the machine is shutting down. Their open files would keep the root file
-/// system from being unmounted cleanly, and the peer's writes would wait for a timeout.
-pub fn detach_at_shutdown(volumes: &[VolumeConfig]) {
+/// The end of the daemon. Detaches the volumes if the machine is shutting down: their open files
+/// would keep the root file system from being unmounted cleanly, and the peer's writes would wait
+/// for a timeout.
+pub fn shut_down(volumes: &[VolumeConfig]) {
     let state = || systemd::run(&["show", "-p", "SystemState"], systemd::QUERY_TIMEOUT);
-    if volumes.is_empty() || !state().is_some_and(|state| state.trim().ends_with("=stopping")) {
-        return;
-    }
-    for record in volumes.iter().filter_map(|volume| VolumeRecord::read(&volume.name).ok()) {
+    let is_stopping =
+        !volumes.is_empty() && state().is_some_and(|state| state.trim().ends_with("=stopping"));
+    for VolumeConfig { name, .. } in volumes.iter().filter(|it| VolumeRecord::exists(&it.name)) {
+        let lock =
+            if is_stopping { VolumeLock::take(name).ok() } else { VolumeLock::take_soon(name) };
+        let Some(lock) = lock else { continue };
         // Held until this process exits, or the keeper would attach it again.
-        std::mem::forget(VolumeLock::take(&record.name));
-        if let Err(why) = record.detach() {
-            eprintln!("latido: cannot detach the volume {}: {why}", record.name);
+        std::mem::forget(lock);
+        let Ok(record) = VolumeRecord::read(name) else { continue };
+        if let Err(why) = if is_stopping { record.detach() } else { record.suspend_encryption() } {
+            eprintln!("latido: cannot detach the volume {name}: {why}");
         }
     }
 }
@@ -180,6 +202,9 @@ impl VolumeRecord {
     /// it refuses to run while the node's address is missing, as on a direct cable whose peer is
     /// off.
     pub fn drbdadm(&self, args: &[&str]) -> Result<String, Message> {
+        if args.iter().any(|command| ["up", "adjust", "connect"].contains(command)) {
+            self.protect()?;
+        }
         let path = format!("{VOLUMES_RUN_DIR}/{}.conf", self.name);
         let global = "global { usage-count no; disable-ip-verification; }";
         let text = format!("{global}\ninclude \"{}\";\n", self.resource_file().display());
@@ -276,6 +301,7 @@ impl VolumeRecord {
     /// Takes DRBD down, and frees the loop devices.
     pub fn detach(&self) -> Result<(), Message> {
         self.take_down()?;
+        self.unprotect();
         let _ = fs::remove_file(volume_device(&self.name));
         for file in self.files() {
             let _ = fs::remove_file(loop_link(&file));

@@ -17,6 +17,8 @@ pub(super) enum CopyMark {
     Held,
     /// Its metadata is new, so DRBD fills it completely, whatever its stamp says.
     Blank,
+    /// It has changed over to encryption, and its record may not say so yet.
+    Encrypted,
 }
 
 impl VolumeRecord {
@@ -24,6 +26,7 @@ impl VolumeRecord {
         let extension = match mark {
             CopyMark::Held => "held",
             CopyMark::Blank => "blank",
+            CopyMark::Encrypted => "encrypted",
         };
         format!("{VOLUMES_RUN_DIR}/{}.{extension}", self.name).into()
     }

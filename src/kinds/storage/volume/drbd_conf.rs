@@ -143,6 +143,7 @@ mod as_root {
                 needs: DataNeeds::default(),
                 node_id: id,
                 followed_interface: None,
+                is_encrypted: false,
             };
             let global = "global { usage-count no; disable-ip-verification; }\n";
             std::fs::write(dir.join("conf"), global.to_owned() + &text(&record, &me, false))

@@ -106,10 +106,6 @@ fn heard_ends(record: &VolumeRecord) -> Option<Vec<HeartbeatEnds>> {
 }
 
 impl VolumeRecord {
-    fn addresses(&self) -> [IpAddr; 2] {
-        [&self.own, &self.peer].map(|host| host.address.ip())
-    }
-
     /// Takes these ends. It connects only if it was connecting, so a copy that is held or has
     /// diverged stays alone. After an interruption, the keeper's repair does the rest.
     fn adopt(&mut self, ends: &HeartbeatEnds) -> Result<(), Message> {

@@ -3,6 +3,7 @@
 //! It is not a thread of the engine, which could then not exit while the disk is frozen.
 use super::backing_files::BackingFiles;
 use super::comparison::{CopyComparison, CopyMark};
+use super::encryption::{self, EncryptionState};
 use super::following::AddressFollower;
 use super::stalls::PeerStalls;
 use super::stamp::StampWriter;
@@ -36,14 +37,27 @@ const COMPARE: Duration = Duration::from_secs(60);
 /// The warning about space begins above the first percentage, and ends below the second.
 const FULL: (u64, u64) = (90, 88);
 
-/// What the engine gives the process on its standard input. A pair of a [`Stamp`] and the core's
-/// [`StampVerdict`] about it follows whenever that changes.
+/// What the engine gives the process on its standard input. A [`KeeperInput`] follows at once, and
+/// whenever that changes.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct KeeperTask {
     /// The volume.
     pub volume: VolumeConfig,
     /// See [`uses_host_system`](super::uses_host_system).
     pub uses_host_system: bool,
+    /// The interfaces of direct cables.
+    pub cables: Vec<String>,
+}
+
+/// What changes while the process runs.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeeperInput {
+    /// A stamp, and the core's verdict about it.
+    pub verdict: (Stamp, StampVerdict),
+    /// The keys for volumes with their numbers, the active one first.
+    pub keys: Vec<(u8, [u8; 32])>,
+    /// The peer's heartbeats name a version that cannot encrypt.
+    pub is_peer_too_old: bool,
 }
 
 /// What the process prints as a record, at least once a second unless it waits for a program.
@@ -82,7 +96,8 @@ struct VolumeKeeper {
     comparison: CopyComparison,
     follower: AddressFollower,
     /// The engine's last message.
-    verdict: Arc<Mutex<(Stamp, StampVerdict)>>,
+    input: Arc<Mutex<KeeperInput>>,
+    encryption: Arc<Mutex<EncryptionState>>,
     /// When it last had its disk or a connection.
     in_use_at: Instant,
     file_system: Arc<Mutex<FileSystemFacts>>,
@@ -102,14 +117,18 @@ pub fn run_keeper() -> std::io::Result<()> {
         files: BackingFiles::default(),
         comparison: CopyComparison::default(),
         follower: AddressFollower::new(),
-        verdict: Arc::default(),
+        input: Arc::new(Mutex::new(KeeperInput::deserialize(&mut input)?)),
+        encryption: Arc::default(),
         in_use_at: Instant::now(),
         file_system: Arc::default(),
     };
-    let verdict = keeper.verdict.clone();
+    let _lock = VolumeLock::share_among_keepers()?;
+    let latest = keeper.input.clone();
     thread::start("volume-input", STACK, move || {
-        input.into_iter().map_while(Result::ok).for_each(|new| *thread::lock(&verdict) = new);
+        input.into_iter().map_while(Result::ok).for_each(|new| *thread::lock(&latest) = new);
     })?;
+    let (own, latest, state) = (task.clone(), keeper.input.clone(), keeper.encryption.clone());
+    thread::start("volume-keys", STACK, move || encryption::keep_forever(&own, &latest, &state))?;
     let (config, facts) = (task.volume.clone(), keeper.file_system.clone());
     thread::start("volume-flush", STACK, move || flush_forever(&config, &facts))?;
     if task.volume.compare {
@@ -158,8 +177,7 @@ impl VolumeKeeper {
             self.wait(QUIET);
             record = VolumeRecord::usable(&name).unwrap_or(record);
         }
-        let addresses = latido_platform::local_addresses::addresses();
-        let has_address = addresses.map_or(true, |all| all.contains(&record.own.address.ip()));
+        let has_address = record.has_address();
         let is_paused = self.pause_after_stall(&record);
         let needs_repair = self.data().is_none_or(|it| {
             !is_paused
@@ -173,7 +191,7 @@ impl VolumeKeeper {
             self.wait(QUIET);
         }
         let data = self.data();
-        let verdict = *thread::lock(&self.verdict);
+        let verdict = thread::lock(&self.input).verdict;
         self.comparison.advance(&record, data.as_ref(), verdict);
         volume.state = match self.comparison.has_diverged() {
             true => VolumeState::SplitBrain,
@@ -201,6 +219,8 @@ impl VolumeKeeper {
         problems.extend(record.ignored_setting(&self.config));
         problems.extend(data.as_ref().and_then(|data| self.comparison.error(data)));
         problems.extend(data.as_ref().and_then(|_| self.files.problem(&record)));
+        volume.encrypted = record.is_encrypted;
+        problems.extend(self.encryption_problem(data.as_ref()));
         let mut facts = thread::lock(&self.file_system);
         let is_replicated = data.is_some_and(|data| data.copy_state() == CopyState::Connected);
         facts.replicated = is_replicated.then(|| (record.minor.to_string(), Instant::now()));
@@ -211,6 +231,13 @@ impl VolumeKeeper {
             problems.push(msg!(volume_unlike, why = Message::join(&facts.conflicts, "; ")));
         }
         KeeperReport { volume, problems, stamp: self.comparison.stamp }
+    }
+
+    fn encryption_problem(&self, data: Option<&DrbdResource>) -> Option<Message> {
+        let mut state = thread::lock(&self.encryption);
+        let since = state.connected_since.unwrap_or_else(Instant::now);
+        state.connected_since = data.is_some_and(DrbdResource::is_connected).then_some(since);
+        state.problem.clone()
     }
 
     /// Whether it may lack its disk only because it was released, or is being attached.

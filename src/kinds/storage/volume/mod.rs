@@ -8,6 +8,7 @@ mod attachment;
 mod backing_files;
 mod comparison;
 mod drbd_conf;
+mod encryption;
 mod following;
 mod health;
 mod keeper;
@@ -16,9 +17,10 @@ mod record;
 mod stalls;
 mod stamp;
 
-pub use attachment::{VolumeLock, attach_ready, detach_at_shutdown, missing_software};
+pub use attachment::{VolumeLock, attach_ready, missing_software, shut_down};
+pub use encryption::try_encryption;
 pub use health::state_of;
-pub use keeper::{KeeperReport, KeeperTask, run_keeper};
+pub use keeper::{KeeperInput, KeeperReport, KeeperTask, run_keeper};
 pub use portability::{DataNeeds, MachineTraits, uses_host_system};
 pub use record::{VolumeHost, VolumeRecord, VolumeStage};
 

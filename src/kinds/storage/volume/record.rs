@@ -1,9 +1,10 @@
 //! A node's record of a volume: all that is needed to attach it, and how far its set-up has got.
+use super::comparison::CopyMark;
 use super::{DataNeeds, MachineTraits, about};
 use latido_config::{Durability, StateFile, VOLUMES_DIR, VolumeBacking, VolumeConfig};
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 /// The file `NAME.json` in [`VOLUMES_DIR`]. It is written before any other file of the volume.
@@ -49,6 +50,9 @@ pub struct VolumeRecord {
     /// The interface on which heartbeats have used the same two addresses. The volume follows them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub followed_interface: Option<String>,
+    /// DRBD's packets pass only in ESP.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_encrypted: bool,
 }
 
 /// One of a volume's two nodes.
@@ -128,7 +132,10 @@ impl VolumeRecord {
     pub fn read(name: &str) -> Result<VolumeRecord, Message> {
         let file = file(name);
         let error = match file.read() {
-            Ok(Some(record)) if record.version == Self::VERSION => return Ok(record),
+            Ok(Some(mut record)) if record.version == Self::VERSION => {
+                record.is_encrypted |= record.is(CopyMark::Encrypted);
+                return Ok(record);
+            }
             Ok(Some(_)) => std::io::ErrorKind::Unsupported.into(),
             Ok(None) => return Err(msg!(volume_not_created)),
             Err(error) => error,
@@ -139,7 +146,8 @@ impl VolumeRecord {
     /// Saves it, so that it survives a power cut. Hold the [`VolumeLock`](super::VolumeLock).
     pub fn save(&self) -> Result<(), Message> {
         let file = file(&self.name);
-        file.write(self).map_err(about(file.path()))
+        file.write(self).map_err(about(file.path()))?;
+        self.set_mark(CopyMark::Encrypted, false)
     }
 
     /// Saves it with a new stage.
@@ -152,6 +160,17 @@ impl VolumeRecord {
     pub fn delete(&self) -> Result<(), Message> {
         let file = file(&self.name);
         file.remove().map_err(about(file.path()))
+    }
+
+    /// The addresses of this node and its peer.
+    pub(super) fn addresses(&self) -> [IpAddr; 2] {
+        [&self.own, &self.peer].map(|host| host.address.ip())
+    }
+
+    /// Whether this node has its address, or that is unknown.
+    pub(super) fn has_address(&self) -> bool {
+        let addresses = latido_platform::local_addresses::addresses();
+        addresses.map_or(true, |all| all.contains(&self.own.address.ip()))
     }
 
     /// The file or device that has the file system of the volume `name`.

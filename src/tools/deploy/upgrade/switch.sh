@@ -19,6 +19,12 @@ activate() {
     if [ "$activation" = in-place ] && [ "$main" = "$supervisor" ]; then
         ln -sfn "$1" "$link"
         kill -USR2 "$supervisor"
+        # 0.4.0 neither renews nor removes the IPsec policies of volumes.
+        keepers=/run/latido-volumes/all.keepers.lock
+        if [ -e $keepers ] && [ "$("$1" --version)" = "latido 0.4.0" ]; then
+            flock -w 60 $keepers ip xfrm policy deleteall priority 76 ||
+                echo "cannot remove the IPsec policies: reboot if a volume does not connect"
+        fi
     elif [ "$activation" != none ]; then
         sh -c "$restart"
     fi

@@ -9,6 +9,7 @@ use latido_config::{
     ServicePort, Transport, VolumeBacking, VolumeConfig, VolumeFlush, drbd_condition,
 };
 use latido_messages::{Message, msg};
+use latido_platform::seal::random;
 use latido_storage::volume::{VolumeRecord, VolumeStage};
 
 /// The plan for one volume.
@@ -50,8 +51,8 @@ impl<'a> VolumeCreation<'a> {
             surveys[1].free_slots.contains(slot) && !is_planned
         });
         let (minor, port) = tried.or(free).ok_or("there are too many volumes: remove one")?;
-        let random = latido_config::keys::random_key()?;
-        let [secret, copy_id] = [&random[..24], &random[28..]]
+        let bytes = latido_config::keys::random_key()?;
+        let [secret, copy_id] = [&bytes[..24], &bytes[28..]]
             .map(|bytes| String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}"))));
         let [own_id, peer_id] = ends.map(|end| end.copy.record.as_ref()?.node_id);
         let node_id = if work == VolumeWork::Replace(0) { None } else { own_id };
@@ -75,6 +76,7 @@ impl<'a> VolumeCreation<'a> {
             needs: source.needs.clone(),
             node_id: node_id.filter(|_| work != VolumeWork::Fill),
             followed_interface: None,
+            is_encrypted: config.encrypt && plan::needs_encryption(work, present, link),
         };
         let records = plan::records(&shared, surveys, [config, theirs], link);
         Ok(VolumeCreation { ends, config, work, link, records })
@@ -85,6 +87,11 @@ impl<'a> VolumeCreation<'a> {
         let (source, name) = (self.ends[0], &self.config.name);
         let record = &self.records[usize::from(self.work == VolumeWork::Replace(0))];
         let machines = [&record.own, &record.peer].map(|host| (&*host.node, &host.traits));
+        for end in self.ends.iter().filter(|_| record.is_encrypted) {
+            let too_old = || Err("it cannot encrypt a volume: run `latido upgrade`".to_owned());
+            let tried = end.survey.encryption.clone().unwrap_or_else(too_old);
+            tried.map_err(|why| end.machine.error(&format!("volume {name}: {why}")))?;
+        }
         let conflicts = record.needs.conflicts(machines, source.copy.uses_host_system);
         if self.config.compare && !conflicts.is_empty() {
             let why = msg!(volume_unlike, why = Message::join(conflicts, "; "));
@@ -161,8 +168,12 @@ impl<'a> VolumeCreation<'a> {
                 line(format!("warning: {address} is a DHCP lease: reserve it in the router"));
             }
         }
-        if !self.link.iter().all(|end| end.is_direct) {
-            line("warning: DRBD does not encrypt, and this link is not a direct cable".to_owned());
+        if self.records[0].is_encrypted {
+            line("encrypt the replication with IPsec".to_owned());
+        } else if !self.config.encrypt && !self.link.iter().all(|end| end.is_direct) {
+            line(
+                "warning: with `encrypt = false`, anyone on this link can read the data".to_owned(),
+            );
         }
         if self.work != VolumeWork::Fill {
             return Ok(());
@@ -210,6 +221,11 @@ impl<'a> VolumeCreation<'a> {
         for (end, record) in self.ends.iter().zip(&self.records) {
             ask::<()>(end.machine, &VolumeRequest::Attach(record.clone().into()))?;
         }
+        if self.records[0].is_encrypted && (self.is_unused() || self.work != VolumeWork::Refresh) {
+            let [first, second] = [(); 2].map(|()| random::<40>().to_vec());
+            self.ends[0].run(VolumeStep::InstallKeys([first.clone(), second.clone()]))?;
+            self.ends[1].run(VolumeStep::InstallKeys([second, first]))?;
+        }
         // No daemon may be there to compare the stamps, and a blank or unused copy needs none.
         for (index, end) in self.ends.iter().enumerate() {
             if self.is_unused() || self.work == VolumeWork::Replace(1 - index) {
@@ -224,6 +240,9 @@ impl<'a> VolumeCreation<'a> {
             let fix =
                 opening_command(end.machine, port, (&link.address.to_string(), &link.interface))?;
             why += &format!("\n  {}", end.machine.error(&fix));
+        }
+        if self.records[0].is_encrypted {
+            why += &format!("\n{}", msg!(volume_needs_esp, port = port.number));
         }
         Err(why)
     }

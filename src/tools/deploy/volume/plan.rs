@@ -117,6 +117,21 @@ pub(super) fn link<'a>(
     best.ok_or_else(|| format!("the nodes have no addresses for replication: {fix}"))
 }
 
+/// Whether the volume must be encrypted before it connects. One that replicates in cleartext on the
+/// same link changes over by itself, once a probe has passed.
+pub(super) fn needs_encryption(
+    work: VolumeWork,
+    present: Option<&VolumeRecord>,
+    link: [&ReplicationAddress; 2],
+) -> bool {
+    let goes_on = |record: &VolumeRecord| {
+        let used = [&record.own, &record.peer].map(|host| host.address.ip());
+        !record.is_encrypted && link.iter().all(|end| used.contains(&end.address))
+    };
+    let is_direct = link.iter().all(|end| end.is_direct);
+    !(is_direct || work == VolumeWork::Refresh && present.is_some_and(goes_on))
+}
+
 /// The records of the two nodes, from one that has the shared fields and the first node's number.
 pub(super) fn records(
     shared: &VolumeRecord,

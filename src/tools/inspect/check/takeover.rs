@@ -46,7 +46,7 @@ mod tests {
     use latido_testing::TempDir;
 
     #[test]
-    fn the_cure_for_a_slow_takeover_is_a_line_for_the_very_resource() {
+    fn the_fix_for_a_slow_takeover_is_a_line_for_the_very_resource() {
         let text = "[cluster]\nname = \"test\"\nnodes = [\"alfa\", \"beta\", \"gamma\"]\n\n\
                     [quorum]\nrule = \"majority\"\n\n[keys]\nauthenticated = false\n\n\
                     [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n\

@@ -24,8 +24,9 @@ fn figures_of_commits() {
     site.does(0, "drbdadm primary r0 && mkfs.ext4 -q -b 4096 -E nodiscard /dev/drbd0");
     site.does(0, "mkdir /srv/hand && mount -o noatime /dev/drbd0 /srv/hand");
     let volumes = r#"resources = [
-        { volume = "/srv/device", device = "/dev/ubdb", flush = "second" },
-        { volume = "/srv/file", size = "64MiB", flush = "second" },
+        { volume = "/srv/device", device = "/dev/ubdb", flush = "second", encrypt = false },
+        { volume = "/srv/file", size = "64MiB", flush = "second", encrypt = false },
+        { volume = "/srv/esp", size = "64MiB", flush = "second" },
         { volume = "/srv/always", size = "64MiB" }]"#;
     set_resources(&site, volumes);
     site.does(0, CREATE);
@@ -40,18 +41,20 @@ fn figures_of_commits() {
         f64::from(COMMITS) / begun.elapsed().as_secs_f64()
     };
     let [full, normal] = ["full", "normal"].map(|synchronous| {
-        let run = |_| ["hand", "device", "file", "always"].map(|name| rate(name, synchronous));
+        let run =
+            |_| ["hand", "device", "file", "esp", "always"].map(|name| rate(name, synchronous));
         let runs = Vec::from_iter((0..RUNS).map(run));
-        [0, 1, 2, 3].map(|kind| median(runs.iter().map(|run| run[kind]).collect()))
+        [0, 1, 2, 3, 4].map(|kind| median(runs.iter().map(|run| run[kind]).collect()))
     });
     let names = [
         "DRBD set up by hand on a disk",
-        "a volume on a `device`, with `flush = \"second\"`",
-        "a volume in a file, with `flush = \"second\"`",
-        "a volume in a file, with the default `flush`",
+        "a volume on a `device`, with `flush = \"second\"`, in cleartext",
+        "a volume in a file, with `flush = \"second\"`, in cleartext",
+        "the same, encrypted",
+        "a volume in a file, encrypted, with the default `flush`",
     ];
     for (kind, name) in names.iter().enumerate() {
-        let cells = |rates: [f64; 4]| format!("{:.0} | {:.2}", rates[kind], rates[kind] / rates[0]);
+        let cells = |rates: [f64; 5]| format!("{:.0} | {:.2}", rates[kind], rates[kind] / rates[0]);
         println!("| {name} | {} | {} |", cells(full), cells(normal));
     }
 }

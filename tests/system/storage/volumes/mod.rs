@@ -1,5 +1,6 @@
 //! Volumes, set up and changed only with `latido volume`.
 mod commands;
+mod encryption;
 mod failures;
 mod figures;
 mod no_witness;

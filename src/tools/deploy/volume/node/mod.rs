@@ -8,6 +8,7 @@ mod usage;
 use crate::remote::ConfigDraft;
 use latido_config::VolumeSize;
 use latido_messages::Message;
+use latido_platform::netlink::EspKey;
 use latido_storage::volume::{VolumeLock, VolumeRecord, VolumeStage};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -23,7 +24,7 @@ pub(super) enum VolumeRequest {
     Status(String),
     /// Creates an empty copy, in place of one that is empty or whose storage is gone.
     Allocate(Box<VolumeRecord>),
-    /// Takes the hosts and the data's needs from this record, and attaches the volume.
+    /// Takes the hosts, the encryption and the data's needs from this record, and attaches it.
     Attach(Box<VolumeRecord>),
     /// A step for the volume of this name.
     Step(String, VolumeStep),
@@ -34,6 +35,8 @@ pub(super) enum VolumeRequest {
 pub(super) enum VolumeStep {
     /// [`VolumeStage`]
     Stage,
+    /// Installs the first keys: for sending, and for receiving.
+    InstallKeys([Vec<u8>; 2]),
     /// Fails if a process uses the directories.
     CheckUnused,
     /// Renames the directories, and copies them into a new file system.
@@ -89,13 +92,17 @@ fn answer(request: VolumeRequest) -> Result<Value, Message> {
         }
         VolumeRequest::Attach(new) => {
             let _lock = VolumeLock::take(&new.name)?;
-            let VolumeRecord { name, group, interface, own, peer, needs, .. } = *new;
+            let VolumeRecord { name, group, interface, own, peer, needs, is_encrypted, .. } = *new;
             let mut old = VolumeRecord::read(&name)?;
             if (old.own.address, old.peer.address) != (own.address, peer.address) {
                 old.pin_node_id();
+                if old.is_encrypted {
+                    // It fails if DRBD is down. Else the old link would go on without its policies.
+                    let _ = old.drbdadm(&["disconnect"]);
+                }
                 old.followed_interface = None;
             }
-            let record = VolumeRecord { group, interface, own, peer, needs, ..old };
+            let record = VolumeRecord { group, interface, own, peer, needs, is_encrypted, ..old };
             record.save()?;
             directories::unmount_leftover(&record);
             record.attach().map(|()| Value::Null)?
@@ -111,6 +118,10 @@ fn carry_out(step: VolumeStep, record: &mut VolumeRecord) -> Result<Value, Messa
     use VolumeStage::{Allocating, Empty, Filled, Filling, Ready, Removed, Removing, Starting};
     let done = match (step, record.stage) {
         (VolumeStep::Stage, stage) => return Ok(json!(stage)),
+        (VolumeStep::InstallKeys(keys), _) => match keys.map(|it| it.try_into().map(EspKey)) {
+            [Ok(outbound), Ok(inbound)] => record.install_keys(&outbound, &inbound),
+            _ => Err("the nodes need the same version of Latido".into()),
+        },
         (VolumeStep::CheckUnused, Empty | Filling) => {
             let both =
                 |path: &PathBuf| [path.clone(), directories::with_suffix(path, &record.suffix)];

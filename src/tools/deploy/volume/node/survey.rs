@@ -31,6 +31,9 @@ pub(crate) struct VolumeSurvey {
     pub(crate) free_slots: Vec<(u32, u16)>,
     /// The volumes that it has, or should have.
     pub(crate) copies: Vec<CopyFacts>,
+    /// Whether it can encrypt them; `None` from a node of 0.4.0.
+    #[serde(default)]
+    pub(crate) encryption: Option<Result<(), String>>,
 }
 
 /// One of a node's own addresses.
@@ -132,7 +135,8 @@ pub(super) fn survey(draft: &ConfigDraft) -> Result<VolumeSurvey, Message> {
     let slots = (0..SLOTS).map(|slot| (FIRST_SLOT.0 + u32::from(slot), FIRST_SLOT.1 + slot));
     let free_slots = slots.filter(is_free).collect();
     let (node, addresses) = (config.nodes[me].clone(), addresses(&config)?);
-    Ok(VolumeSurvey { node, traits, addresses, free_slots, copies })
+    let encryption = Some(volume::try_encryption().map_err(String::from));
+    Ok(VolumeSurvey { node, traits, addresses, free_slots, copies, encryption })
 }
 
 fn existing(name: &str) -> Result<CopyFacts, Message> {

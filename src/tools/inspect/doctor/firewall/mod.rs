@@ -12,8 +12,9 @@ mod tests;
 
 use super::{Diagnosis, FindingLevel};
 use latido_config::{Link, Medium, NodeConfig, PAGE_PORT, SYNC_PORT, ServicePort};
+use latido_storage::volume::VolumeRecord;
 use rules::{FirewallTable, Packet, PacketCast};
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::process::{Command, Stdio};
 
 /// The tool that manages the rules.
@@ -147,6 +148,17 @@ fn complaints(
             manager,
         ));
     }
+    let records =
+        config.volumes.iter().filter_map(|it| Some((it, VolumeRecord::read(&it.name).ok()?)));
+    for (volume, record) in records {
+        let is_encrypted =
+            volume.encrypt && !latido_config::is_cable_address(record.own.address.ip());
+        found.extend(replication(
+            (&volume.name, record.own.address, is_encrypted),
+            tables,
+            manager,
+        ));
+    }
     found.extend(references(config, tables));
     for group in &config.groups {
         for (port, floating) in group.public_ports() {
@@ -238,6 +250,34 @@ fn connections(
     })
 }
 
+/// Reports what is blocked of a volume's traffic at this address: DRBD, and the keys and packets of
+/// its encryption.
+fn replication(
+    (name, address, is_encrypted): (&str, SocketAddr, bool),
+    tables: &[FirewallTable],
+    manager: Option<FirewallManager>,
+) -> Vec<(String, String)> {
+    let all = [("tcp", address.port()), ("udp", address.port()), ("esp", 0)];
+    let complaint = |(protocol, port): (&'static str, u16)| {
+        [true, false].into_iter().find_map(|input| {
+            let (v6, interface, cast) = (address.is_ipv6(), String::new(), PacketCast::One);
+            let (answer, from_client) = (false, false);
+            let packet = Packet { v6, input, interface, protocol, port, cast, answer, from_client };
+            let (table, chain) = dropping_chain(tables, &packet)?;
+            let traffic = match protocol {
+                "esp" => "the protocol ESP".to_owned(),
+                _ => format!("{} port {port}", protocol.to_uppercase()),
+            };
+            let what = format!(
+                "the volume {name} may fail to replicate: no rule allows {traffic} (chain {chain} \
+                 of {table})"
+            );
+            Some((what, fix_command(manager, table, chain, &packet)))
+        })
+    };
+    all.into_iter().take(if is_encrypted { 3 } else { 1 }).filter_map(complaint).collect()
+}
+
 /// A link's incoming and outgoing datagrams; none for a non-IP link.
 fn packets(link: &Link) -> Vec<Packet> {
     let (interface, port, cast, v6) = match &link.medium {
@@ -285,31 +325,45 @@ fn fix_command(
             matches!(chain, "INPUT" | "OUTPUT") && filter
         }
     };
+    let [ufw, firewalld, nft, iptables] = match port {
+        0 => [
+            String::new(),
+            format!("protocol={protocol}"),
+            format!("meta l4proto {protocol}"),
+            String::new(),
+        ],
+        _ => [
+            format!(" port {port}"),
+            format!("port={port}/{protocol}"),
+            format!("{protocol} dport {port}"),
+            format!(" --dport {port}"),
+        ],
+    };
     match manager.filter(its_own).unwrap_or(by) {
         FirewallManager::Ufw => {
             let direction = if *input { "in" } else { "out" };
             let on = if interface.is_empty() { String::new() } else { format!(" on {interface}") };
-            format!("ufw allow {direction}{on} to any port {port} proto {protocol}")
+            format!("ufw allow {direction}{on} to any{ufw} proto {protocol}")
         }
         FirewallManager::Firewalld => {
             // Without a zone of its own, the interface is in the default zone.
             let zone = output("firewall-cmd", &[&format!("--get-zone-of-interface={interface}")]);
             let zone = zone.split_whitespace().next().map(|zone| format!(" --zone={zone}"));
             format!(
-                "firewall-cmd --permanent{} --add-port={port}/{protocol} && firewall-cmd --reload",
+                "firewall-cmd --permanent{} --add-{firewalld} && firewall-cmd --reload",
                 zone.unwrap_or_default()
             )
         }
         // nftables.conf needs the bare rule. With the whole command in it, the file fails to load
         // and the machine boots with no firewall.
         FirewallManager::Nft => format!(
-            "`nft insert rule {table} {chain} {protocol} dport {port} accept`; to persist it, \
-             add `{protocol} dport {port} accept` to /etc/nftables.conf on its own line in \
+            "`nft insert rule {table} {chain} {nft} accept`; to persist it, \
+             add `{nft} accept` to /etc/nftables.conf on its own line in \
              `table {table}`, `chain {chain}`, directly below `type … hook …`. Validate the file \
              with `nft -c -f /etc/nftables.conf`"
         ),
         FirewallManager::Iptables => format!(
-            "{table} -I {chain} -p {protocol} --dport {port} -j ACCEPT; to persist it: \
+            "{table} -I {chain} -p {protocol}{iptables} -j ACCEPT; to persist it: \
              netfilter-persistent save"
         ),
     }

@@ -180,6 +180,7 @@ fn protocol(text: &str) -> RuleCondition {
         "1" => "icmp",
         "6" => "tcp",
         "17" => "udp",
+        "50" => "esp",
         "58" | "icmpv6" => "ipv6-icmp",
         other => other,
     };

@@ -22,7 +22,7 @@ pub(super) struct Packet {
     pub(super) input: bool,
     /// The interface; empty if unknown.
     pub(super) interface: String,
-    /// `udp`, `tcp`, `icmp` or `ipv6-icmp`.
+    /// `udp`, `tcp`, `esp`, `icmp` or `ipv6-icmp`.
     pub(super) protocol: &'static str,
     /// Both the source and the destination port; 0 if the protocol has no ports.
     pub(super) port: u16,

@@ -272,3 +272,20 @@ fn a_redirected_port_is_not_reported_as_closed() {
         assert_eq!([80, 443].map(|port| is_closed(&tables, port)), [false, true]);
     }
 }
+
+#[test]
+fn a_volume_needs_tcp_and_without_replies_also_udp_and_esp() {
+    let fixes = |tables: &[FirewallTable], is_encrypted| {
+        let volume = ("app", ([10, 0, 0, 1], 7800).into(), is_encrypted);
+        Vec::from_iter(replication(volume, tables, manager(tables)).into_iter().map(|it| it.1))
+    };
+    let ufw = fixes(&iptables::read(UFW, false), true);
+    assert_eq!(ufw, ["ufw allow in to any port 7800 proto tcp"]);
+    let stateless = ruleset("drop", &[LO]);
+    let [_, udp, esp] = &fixes(&stateless, true)[..] else { panic!("three rules") };
+    assert!(udp.contains("udp dport 7800 accept") && esp.contains("meta l4proto esp accept"));
+    assert_eq!(fixes(&stateless, false).len(), 1);
+    let esp =
+        r#"{"match":{"op":"==","left":{"meta":{"key":"l4proto"}},"right":"esp"}},{"accept":null}"#;
+    assert_eq!(fixes(&ruleset("drop", &[esp]), true).len(), 2);
+}
