@@ -124,11 +124,12 @@ fn no_marker_crosses_the_lan_or_reaches_a_visitor() {
     let cookies = format!("-b {0} -c {0}", jar.path("jar").display());
     let form = "-d 'user=PRIVATE-USER&password=PRIVATE-PASSWORD'";
     browse(site, &format!("{cookies} {form} https://{PAGE}/login"));
-    let own = wait_for(LONG, "the service's output, after a login", || {
+    // The file is not named while its group moves.
+    let markers = ["PRIVATE-OUTPUT", "PRIVATE-NAME", "PRIVATE-USER"];
+    let own = wait_for(LONG, "all markers, after a login", || {
         Some(browse(site, &format!("{cookies} https://{PAGE}/")))
-            .filter(|it| it.contains("PRIVATE-OUTPUT"))
+            .filter(|page| markers.iter().all(|it| page.contains(it)))
     });
-    assert!(own.contains("PRIVATE-NAME") && own.contains("PRIVATE-USER"), "{own}");
     let token = own.split("name=\"token\" value=\"").nth(1).and_then(|it| it.split('"').next());
     for state in ["on&for=30", "off"] {
         let order = format!("-d 'token={}&do=maintenance&state={state}'", token.expect("a token"));
