@@ -78,6 +78,21 @@ fn several_reloads_in_a_row_disturb_nothing() {
     undisturbed(&scene, since, calls);
 }
 
+/// Each reload restarts the engine, and so does a crash, after which the supervisor waits.
+#[test]
+fn quick_reloads_of_one_node_are_no_crashes() {
+    let scene = two_groups("10s");
+    let (since, calls) = (Instant::now(), scene.calls().len());
+    for round in 0..12 {
+        let interval = format!("interval = \"{}ms\"", 51 + round);
+        scene.toml(&config("10s").replace("interval = \"50ms\"", &interval));
+        scene.latido_ok("pi", &["reload"]);
+    }
+    scene.latido_ok("laptop", &["reload"]);
+    scene.met();
+    undisturbed(&scene, since, calls);
+}
+
 #[test]
 fn an_unchanged_file_causes_no_restart() {
     let scene = two_groups("10s");

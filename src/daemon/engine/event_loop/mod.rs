@@ -114,7 +114,7 @@ impl Engine {
             asked: None,
             noting: None,
             forgotten: false,
-            leave: restart::ExitTimer::default(),
+            leave: restart::ExitTimer::new(now),
             exit: None,
             parts,
         };

@@ -48,7 +48,7 @@ pub const EXIT_BUSY: u8 = 75;
 pub const EXIT_AGAIN: u8 = 76;
 
 /// A restart request within this time of the engine's start counts as an early crash.
-const AGAIN_APART: Duration = Duration::from_secs(1);
+pub(crate) const AGAIN_APART: Duration = Duration::from_secs(1);
 
 /// The environment variable that passes the supervisor's PID to the engine.
 const ENV: &str = "LATIDO_SUPERVISOR";
