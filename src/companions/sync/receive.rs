@@ -377,7 +377,10 @@ impl ReceiverShared {
             RewindVerdict::Receive => {}
             RewindVerdict::CatchUp => {
                 lock(&self.state).went_back();
-                notify(&msg!(sync_went_back, group, node = me, good = node));
+                // A node that has never exchanged anything is new, and no image.
+                if copy.recorder.history().exchanged != Generation::default() {
+                    notify(&msg!(sync_went_back, group, node = me, good = node));
+                }
             }
             RewindVerdict::Overrule => {
                 copy.recorder.update(|it| it.change(|own| rewind::overrule(own, &owner.replica)));

@@ -262,6 +262,8 @@ fn a_reinstalled_node_does_not_become_the_source() {
     files.scene.settled("ftp", "pi");
     has_all_photos(&files, "pi");
     assert_eq!(files.kept("pi"), [("/srv/ftp/index.html".to_owned(), "Welcome\n".to_owned())]);
+    let events = files.scene.latido_ok("pi", &["events"]);
+    assert!(!events.contains("back in time"), "a new node is no image: {events}");
 }
 
 #[test]
