@@ -13,6 +13,9 @@ nodes with your ssh and uses sudo where needed. It shows the changes, checks the
 and reloads one node at a time. If the check or a reload fails, or a group stops serving, all nodes
 get their old file back, and your version is saved as latido.toml.edited.
 
+It also copies the services' files that you have changed on this node, such as those in /etc/nginx,
+and sets up a new [[sync]].
+
 If a group has changed, it then offers a drill: see `latido drill --help`. Without a terminal or
 --drill, no group moves.
 
@@ -22,6 +25,7 @@ Examples:
   latido apply
   latido apply ana@pi.local --dry-run
   latido apply --file /etc/latido/latido.toml.edited
+  latido apply --copy /etc/nginx
 
 Exit codes: 0 all nodes have the file, 1 refused, rolled back or the drill failed, 2 usage error";
 
@@ -34,6 +38,9 @@ pub(super) struct ApplyArgs {
     /// Apply this file instead of this node's configuration file
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
+    /// Copy this file of a service, or this directory, even if the other node has its own version
+    #[arg(long, value_name = "PATH")]
+    copy: Vec<PathBuf>,
     /// Skip this node because it is down; repeat the command when it is back
     #[arg(long, value_name = "NODE")]
     without: Vec<String>,
@@ -60,6 +67,7 @@ pub(super) fn run(args: ApplyArgs) -> ExitCode {
     let options = ApplyOptions {
         hosts: args.hosts,
         file: args.file,
+        copy: args.copy,
         without: args.without,
         dry_run: args.dry_run,
         yes: args.yes,

@@ -12,7 +12,7 @@ const SHORTEST: usize = 8;
 
 const AFTER: &str = "\
 Anyone who can reach the status page can view it, unless `login = true` is set in [page]. Changes
-always require a login. The user file must be the same on all nodes, so copy it to each.
+always require a login. `latido apply` copies the user file to the other nodes.
 
 Examples:
   latido page user add ana
@@ -118,7 +118,7 @@ fn carry_out(order: &UserCommand, path: PathBuf, yes: bool) -> Result<String, St
         .and_then(|file| file.replace(Durability::PowerCut))
         .map_err(|error| format!("{shown}: {error}; run this as root"))?;
     let done = if line.is_some() { "can log in" } else { "was removed" };
-    Ok(format!("{name} {done}; copy {shown} to the other nodes\n"))
+    Ok(format!("{name} {done}; `latido apply` copies {shown} to the other nodes\n"))
 }
 
 fn password() -> Result<String, String> {

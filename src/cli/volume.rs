@@ -128,6 +128,7 @@ impl VolumeChangeArgs {
         ApplyOptions {
             hosts,
             file,
+            copy: Vec::new(),
             without: Vec::new(),
             drill: false,
             dry_run,

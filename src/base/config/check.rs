@@ -115,6 +115,7 @@ pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
         wires: raw.wires.into_iter().map(|wire| wire.value).collect(),
         panel: raw.panel,
         drill: raw.drill,
+        service_files: raw.service_files,
         health: raw.health,
         hooks: raw.hooks,
         programs: raw.programs,

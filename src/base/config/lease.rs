@@ -340,6 +340,7 @@ mod tests {
             wires: Vec::new(),
             panel: crate::Panel::default(),
             drill: None,
+            service_files: crate::ServiceFilesConfig::default(),
             health: None,
             hooks: None,
             web: crate::WebConfig::default(),

@@ -45,6 +45,7 @@ mod replace;
 mod resource_kinds;
 mod rotation;
 mod secrets;
+mod service_files;
 mod settings;
 mod state_file;
 mod suggest;
@@ -113,6 +114,7 @@ pub use resource_kinds::{Compose, ContainerEngine, Mount, Ocf, Route, RunSpec};
 pub use rotation::KeyFile;
 pub use rotation::source_of;
 pub use secrets::{FileSecrets, Redacted, SecretFinder};
+pub use service_files::ServiceFilesConfig;
 pub use settings::core_config;
 pub use settings::{micros, settings, span};
 pub use state_file::StateFile;
@@ -181,6 +183,8 @@ pub struct NodeConfig {
     pub panel: Panel,
     /// When drills run by themselves.
     pub drill: Option<DrillSchedule>,
+    /// Which files the nodes compare besides those that they find, and which not.
+    pub service_files: ServiceFilesConfig,
     /// Limits beyond which this machine is unhealthy.
     pub health: Option<HealthLimits>,
     /// Hooks that run on events.

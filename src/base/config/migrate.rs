@@ -65,6 +65,7 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     }
     text += &config.panel.table();
     text.extend(config.drill.as_ref().map(super::DrillSchedule::table));
+    text.extend(config.service_files.table());
     text.extend(config.health.as_ref().map(|health| health.table()));
     text.extend(config.hooks.as_ref().map(Hooks::table));
     text.extend(config.programs.iter().map(Program::table));

@@ -35,6 +35,7 @@ pub struct Raw {
     pub wires: Vec<Located<Wire>>,
     pub panel: Panel,
     pub drill: Option<super::DrillSchedule>,
+    pub service_files: super::ServiceFilesConfig,
     pub health: Option<HealthLimits>,
     pub hooks: Option<Hooks>,
     pub programs: Vec<Program>,

@@ -59,7 +59,8 @@ impl NewFile {
         &self.place
     }
 
-    pub(crate) fn file(&self) -> &File {
+    /// The open file.
+    pub fn file(&self) -> &File {
         &self.file
     }
 

@@ -90,19 +90,46 @@ impl ResourceDefinition {
         files
     }
 
+    /// The files that an administrator has written for it, or may: its scripts and its unit.
+    pub(crate) fn own_files(&self) -> Vec<PathBuf> {
+        let units = self.units.iter().map(|unit| Path::new(UNIT_DIRS[0]).join(unit));
+        self.files.iter().cloned().chain(units).collect()
+    }
+
+    /// Where its unit is configured: by custom, by drop-ins, and by `EnvironmentFile`.
+    pub(crate) fn settings(&self) -> Vec<PathBuf> {
+        let mut found = Vec::new();
+        for unit in &self.units {
+            let name = unit.rsplit_once('.').map_or(&**unit, |it| it.0);
+            let name = name.split('@').next().unwrap_or(name);
+            found.extend(["/etc", "/etc/default"].map(|dir| Path::new(dir).join(name)));
+            found.push(Path::new(UNIT_DIRS[0]).join(format!("{unit}.d")));
+        }
+        for file in self.files().iter().filter(|file| !self.files.contains(file)) {
+            let text = std::fs::read_to_string(file).unwrap_or_default();
+            let named = text.lines().filter_map(|it| it.trim().strip_prefix("EnvironmentFile="));
+            let named = named.map(|it| Path::new(it.trim_start_matches('-')));
+            // What is generated at a boot belongs to the machine.
+            found.extend(named.filter(|it| !it.starts_with("/run")).map(Path::to_owned));
+        }
+        found
+    }
+
     /// The Debian package of its unit, and that package's upstream version. May block for seconds.
     pub fn package(&self) -> Option<(String, String)> {
-        let query = |arguments: &[&str]| {
-            let mut command = Command::new("dpkg-query");
-            command.args(arguments);
-            printed_by(command, DPKG_LIMIT)
-        };
-        let owners = query(&["--search", &format!("*/systemd/system/{}", self.units.last()?)])?;
+        let owners =
+            dpkg_query(&["--search", &format!("*/systemd/system/{}", self.units.last()?)])?;
         let is_name = |name: &&str| !name.contains(' ') && *name != "dpkg-query";
         let name = owners.lines().find_map(|line| Some(line.split_once(':')?.0).filter(is_name))?;
-        let version = query(&["--show", "--showformat=${Version}", name])?;
+        let version = dpkg_query(&["--show", "--showformat=${Version}", name])?;
         Some((name.to_owned(), upstream_version(&version).to_owned()))
     }
+}
+
+pub(crate) fn dpkg_query(arguments: &[&str]) -> Option<String> {
+    let mut command = Command::new("dpkg-query");
+    command.args(arguments);
+    printed_by(command, DPKG_LIMIT)
 }
 
 /// A Debian version without its epoch and revision: deb-version(7).

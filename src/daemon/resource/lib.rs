@@ -43,6 +43,7 @@ mod route;
 mod run;
 mod run_markers;
 mod script;
+pub mod service_files;
 mod service_processes;
 mod serving;
 mod shared;

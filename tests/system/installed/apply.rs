@@ -51,6 +51,7 @@ fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
         (good.replace("\"eth1\"", "\"eth7\""), "pi: problem"),
         (good.replace("\"nginx\"", "\"ngnix\""), "pi: problem"),
         (good.replace("0.20/24", "0.4/24"), "192.168.0.4 is already in use"),
+        (good.replace("20/\"", "20:88/\""), "although the group is serving"),
     ] {
         laptop.write(FILE, &bad);
         assert!(laptop.fails("latido apply", why).contains(RETRY));
@@ -64,12 +65,12 @@ fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
     pi.write(FILE, &good);
     laptop.write(FILE, &good.replace("laptop-pi", "shop"));
     laptop.fails("latido apply", "stop Latido on all nodes");
-    for (node, bad, why) in [
-        (&laptop, good.clone() + group_on_pi(&pi, "false"), "extra"),
-        (&pi, good.replace("20/\"", "20/missing\""), "404"),
+    for (node, bad, option, why) in [
+        (&laptop, good.clone() + group_on_pi(&pi, "false"), "", "extra"),
+        (&pi, good.replace("20/\"", "20/missing\""), "--force", "404"),
     ] {
         node.write(FILE, &bad);
-        let said = node.fails("latido apply --wait 8s", why);
+        let said = node.fails(&format!("latido apply --wait 8s {option}"), why);
         assert!(said.contains("laptop: rolled back") && said.contains("pi: rolled back"), "{said}");
         assert_eq!(node.does(&format!("cat {FILE}.edited")), bad);
         both_run([&laptop, &pi], &good);

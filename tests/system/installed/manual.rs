@@ -74,7 +74,7 @@ fn the_tutorial_leads_to_a_checked_web_server_and_a_notification() {
     let tutorial = page("tutorial.md");
     let (before, after) = tutorial.split_once("Unplug the power of `pi`").expect("a power cut");
     let said = follow(before, &[&laptop, &pi]);
-    assert!(said[3].ends_with("\nlaptop\n") && said[6].ends_with("\npi\n"), "{said:#?}");
+    assert!(said[3].ends_with("\nlaptop\n") && said[7].ends_with("\npi\n"), "{said:#?}");
     assert!(said[3].contains("latido drill") && said[4].contains("web moved to pi"), "{said:#?}");
     assert!(nas.does("cat /tmp/posted").contains("POST /"));
 

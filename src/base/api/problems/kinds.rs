@@ -184,6 +184,12 @@ problem_kinds! {
     ConfigDiffers "config-differs" Warning, OfCluster, ByEvents, FromPeers,
         "The nodes' configurations differ."
         "Run `latido apply` on the node with the correct file.";
+    FilesDiffer "files-differ" Warning, OfCluster, After(600), FromPeers,
+        "A service's file was changed on one node only."
+        "Run `latido apply` on that node.";
+    FilesUncompared "files-uncompared" Warning, OfNode, Never, AtOnce,
+        "The services have too many files to compare."
+        "Leave some out with `ignore` in `[service_files]`.";
     Stranger "stranger" Warning, OfNode, Never, AtOnce,
         "Another cluster on the network uses this cluster's key."
         "Give each cluster its own key and name.";

@@ -19,6 +19,7 @@ pub(super) mod per_node;
 mod programs;
 mod references;
 mod resource_kinds;
+mod service_files;
 mod sync;
 mod syntax;
 mod table;
@@ -135,6 +136,7 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
         wires: links.wires,
         panel: panel::read(&document, report),
         drill: drill::read(&document, report),
+        service_files: service_files::read(&document, report),
         health: health::read(&document, report),
         hooks: hooks::read(&document, report),
         programs: programs::read(&document, report),

@@ -9,7 +9,7 @@ use toml::de::{DeTable, DeValue};
 
 /// The valid keys of each table, also used to suggest where a misplaced key belongs. `keys.toml`
 /// describes each for the manual.
-pub(super) const KEYS: [(&str, &[&str]); 26] = [
+pub(super) const KEYS: [(&str, &[&str]); 27] = [
     ("[cluster]", &["name", "nodes"]),
     ("[[witness]]", &["name"]),
     ("[timing]", &["interval", "warn", "dead", "initial_dead", "failback_delay"]),
@@ -103,6 +103,7 @@ pub(super) const KEYS: [(&str, &[&str]); 26] = [
         ],
     ),
     ("[drill]", &["days", "time", "groups"]),
+    ("[service_files]", &["add", "ignore"]),
     ("[panel]", &["owner", "standby", "alarm", "button"]),
     ("[page]", &["listen", "login", "users", "tls", "certificate", "key", "nodes"]),
     ("[metrics]", &["listen"]),
@@ -200,7 +201,7 @@ pub(super) const KEYS: [(&str, &[&str]); 26] = [
 ];
 
 /// Top-level keys.
-pub(super) const TOP: [&str; 30] = [
+pub(super) const TOP: [&str; 31] = [
     "realtime",
     "monitor",
     "watch",
@@ -217,6 +218,7 @@ pub(super) const TOP: [&str; 30] = [
     "watchdog",
     "panel",
     "drill",
+    "service_files",
     "health",
     "resources",
     "hooks",

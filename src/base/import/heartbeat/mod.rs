@@ -89,6 +89,7 @@ pub(super) fn read(
         wires: Vec::new(),
         panel: Panel::default(),
         drill: None,
+        service_files: latido_config::ServiceFilesConfig::default(),
         health: None,
         hooks: None,
         web: latido_config::WebConfig::default(),

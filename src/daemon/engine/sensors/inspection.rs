@@ -1,12 +1,13 @@
 //! The thread that polls this node every few seconds for changes that cause no event.
 use super::config_on_disk::ConfigOnDisk;
 use super::link_loss::LinkLoss;
+use super::service_files::ServiceFileWatch;
 use super::standby::StandbyInspection;
 use crate::state::facts::Facts;
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
-use latido_config::{Durability, NodeConfig, StateFile};
+use latido_config::{ConfigSource, Durability, NodeConfig, StateFile};
 use latido_core::observations::Observation;
 use latido_driver::state::{Observations, Observer};
 use latido_messages::{Message, msg};
@@ -29,6 +30,8 @@ struct NodeInspection {
     standby: StandbyInspection,
     on_disk: ConfigOnDisk,
     loss: LinkLoss,
+    /// `None` for Heartbeat's files, with which `latido apply` does not work.
+    service_files: Option<ServiceFileWatch>,
     replacement: StateFile<String>,
     /// The groups listed in `REPLACEMENT_FILE`.
     untried: Vec<String>,
@@ -51,6 +54,8 @@ pub(crate) fn start(
         standby: StandbyInspection::new(config, me),
         on_disk: ConfigOnDisk::new(runtime),
         loss: LinkLoss::default(),
+        service_files: matches!(config.source, ConfigSource::Latido(_))
+            .then(|| ServiceFileWatch::new(state_dir, &config.cluster, &facts.node)),
         config: config.clone(),
         me,
         runtime: runtime.to_owned(),
@@ -89,6 +94,9 @@ impl NodeInspection {
         self.facts.kinds.iter().for_each(|kind| kind.inspect());
         if let Some(outside) = &self.facts.outside {
             outside.inspect(&running, &self.facts.engine, self.observations());
+        }
+        if let Some(files) = &mut self.service_files {
+            files.turn(&self.config, self.me, &self.facts);
         }
     }
 

@@ -9,6 +9,7 @@ pub(crate) mod link_loss;
 pub(crate) mod own_network;
 pub(crate) mod panel;
 pub(crate) mod roles;
+pub(crate) mod service_files;
 pub(crate) mod standby;
 pub(crate) mod systemd_status;
 pub(crate) mod trials;

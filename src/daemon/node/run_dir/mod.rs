@@ -52,6 +52,9 @@ pub const DEFAULT_DIR: &str = "/run/latido";
 /// The default directory for state that must survive a reboot.
 pub const STATE_DIR: &str = "/var/lib/latido";
 
+/// The lock that `pair`, `adopt` and `apply` hold on each machine while they change it.
+pub const AGENT_LOCK: &str = "/run/latido-agent.lock";
+
 /// In the state directory: while it exists, the peer may be running the old daemon.
 pub const AWAITING_PEER: &str = "awaiting-peer";
 /// In the state directory: the groups that a replacement node has not run yet, one on each line.

@@ -49,6 +49,14 @@ pub(super) fn offer(
     let daemon = format!("--runtime-dir={}", local.machine.runtime_dir);
     let wait = args.wait.to_string();
     for group in &groups {
+        match super::replication::await_copies(local, group, args.wait) {
+            Err(why) if args.drill => return Err(localized(msg!(apply_drill_later, why))),
+            Err(why) => {
+                say(msg!(apply_drill_later, why));
+                continue;
+            }
+            Ok(()) => {}
+        }
         say(msg!(apply_drill_begins, group));
         let command = ["latido", "drill", "--moves-only", &daemon, "--wait", &wait, "--", group];
         let limit = args.wait.saturating_mul(MOVES_MAX).saturating_add(60);

@@ -1,7 +1,10 @@
-//! `latido apply`: copies this node's configuration file to all nodes and reloads them.
+//! `latido apply`: copies this node's configuration file and its services' changed files to all
+//! nodes, and reloads them.
 mod drill;
+mod files;
 mod phases;
 mod preflight;
+mod replication;
 mod rollout;
 
 use crate::console::{confirm, console, localized, say};
@@ -9,10 +12,13 @@ use crate::remote::{
     AgentSession, ConfigDraft, ConfigSummary, FileContents, KnownHosts, SshTarget, lock_all,
     test_ports,
 };
+use files::FilePlan;
+use latido_api::history::Record;
 use latido_api::report::Report;
 use latido_config::LATIDO_TOML;
 use latido_inspect::guards::{GuardOccasion, owned_sync_paths};
 use latido_messages::msg;
+use latido_platform::user::User;
 pub(crate) use phases::{connect_all, review, roll_out};
 use std::path::PathBuf;
 
@@ -25,6 +31,8 @@ pub struct ApplyOptions {
     pub hosts: Vec<SshTarget>,
     /// Apply this file instead of this node's configuration file.
     pub file: Option<PathBuf>,
+    /// Copy these services' files, or those in these directories, whoever has changed them.
+    pub copy: Vec<PathBuf>,
     /// Skip this node because it is down; repeat the command when it is back.
     pub without: Vec<String>,
     /// Show the changes and check them, but change nothing.
@@ -132,34 +140,83 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     if targets[0].new_file(args)?.file.bytes != new.file.bytes {
         return Err(unchanged(localized(msg!(apply_modified, path = new.path))));
     }
-    if targets.iter().all(|target| target.is_current(&new.file)) {
-        let done = up_to_date(&targets, args)?;
+    let mut files = FilePlan::new(&targets, &new.file, args).map_err(unchanged)?;
+    let is_current = targets.iter().all(|target| target.is_current(&new.file));
+    if is_current && files.is_empty() {
+        let done = up_to_date(&targets, &files, args)?;
         if !args.dry_run {
             drill::offer(&targets[0], &[], args)?;
         }
         return Ok(done);
     }
     preflight::show_changes(&targets, &new.file)?;
-    if preflight::has_problems(&targets, &new.file, GuardOccasion::Apply, args)
-        .map_err(unchanged)?
-    {
-        return Err(rollout::reject(&targets[0], &localized(msg!(deploy_fix_or_force)), args));
+    files.show();
+    files.refused.iter().for_each(|why| say(msg!(files_refused, why)));
+    // The guards would miss the files that are yet to be copied.
+    let checks_later = !is_current && files.supplies_named();
+    if !is_current && !checks_later {
+        check(&targets, &new, args)?;
     }
-    test_ports(&Vec::from_iter(&machines), &new).map_err(unchanged)?;
     let diverged = preflight::warn_if_diverged(&targets, &new.file)?;
     if args.dry_run {
+        checks_later.then(|| say(msg!(files_unchecked)));
         return Ok(localized(msg!(deploy_dry_run)));
     }
     if !args.yes && (console().is_some_and(|it| it.is_interactive()) || diverged && !args.force) {
         confirm()?;
     }
-    rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Apply)?;
+    files.carry_out()?;
+    if checks_later {
+        check(&targets, &new, args).map_err(|why| files.take_back(why))?;
+    }
+    if !is_current {
+        rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Apply)
+            .map_err(|why| files.take_back(why))?;
+    }
+    record(
+        &targets,
+        (!is_current).then(|| targets[0].path.clone()).into_iter().chain(files.paths()),
+    );
     targets.iter().for_each(|target| warn_of_missing_paths(target.machine, &new));
     for node in &args.without {
         say(msg!(apply_skipped, node));
     }
-    drill::offer(&targets[0], &drill::changed_groups(&targets[0], &new), args)?;
+    replication::set_up(&targets, &new, args)?;
+    let mut groups = files.groups();
+    groups.extend(drill::changed_groups(&targets[0], &new));
+    drill::offer(&targets[0], &Vec::from_iter(groups), args)
+        .map_err(|why| files.take_back_for_groups(why))?;
+    // A node that was skipped must still be told of the edits.
+    if args.without.is_empty() {
+        files.settle(&targets, &new.file)?;
+    }
     Ok(localized(msg!(apply_done, nodes = names.join(", "))))
+}
+
+/// Checks the new file on all nodes, and tests their firewalls.
+fn check(
+    targets: &[ApplyTarget<'_>],
+    new: &ConfigDraft,
+    args: &ApplyOptions,
+) -> Result<(), String> {
+    let unchanged = |why: String| localized(msg!(deploy_unchanged, why));
+    if preflight::has_problems(targets, &new.file, GuardOccasion::Apply, args).map_err(unchanged)? {
+        return Err(rollout::reject(&targets[0], &localized(msg!(deploy_fix_or_force)), args));
+    }
+    test_ports(&Vec::from_iter(targets.iter().map(|it| it.machine)), new).map_err(unchanged)
+}
+
+/// Adds the change and its user to the history of the first node that runs.
+fn record(targets: &[ApplyTarget<'_>], files: impl Iterator<Item = String>) {
+    let own = User::local(&rustix::process::getuid().as_raw().to_string()).map(|it| it.name);
+    let user = std::env::var("SUDO_USER").ok().or(own).unwrap_or_default();
+    let text = msg!(apply_event, user, files = Vec::from_iter(files));
+    let (cause, by) = (Some("apply".to_owned()), Some(user));
+    let event = Record { cause, by, ..Record::saying("command", "info", &text) };
+    let running = targets.iter().find(|target| target.status.is_some());
+    if let Some(Err(why)) = running.map(|target| target.machine.record(event)) {
+        say(msg!(files_refused, why));
+    }
 }
 
 /// Warns of `[[sync]]` paths that their owner lacks. This follows the reload, because a new service
@@ -174,7 +231,17 @@ fn warn_of_missing_paths(machine: &AgentSession, new: &ConfigDraft) {
     }
 }
 
-fn up_to_date(targets: &[ApplyTarget<'_>], args: &ApplyOptions) -> Result<String, String> {
+fn up_to_date(
+    targets: &[ApplyTarget<'_>],
+    files: &FilePlan<'_>,
+    args: &ApplyOptions,
+) -> Result<String, String> {
+    // A drill is wanted all the same: it shows what the differences do.
+    if args.drill {
+        files.refused.iter().for_each(|why| say(msg!(files_refused, why)));
+    } else if !files.refused.is_empty() {
+        return Err(localized(latido_messages::Message::join(&files.refused, "\n")));
+    }
     for target in targets.iter().filter(|target| target.status.is_none()) {
         say(msg!(apply_not_running, node = target.machine.name));
     }

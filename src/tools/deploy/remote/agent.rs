@@ -3,6 +3,7 @@ use super::protocol::{self, AgentRequest, FILE_MAX, RemoteOutput, TimedReader, e
 use super::transaction::Transaction;
 use super::{FileContents, PROGRAM, THIS_PROGRAM, inspection, link_probe, survey};
 use latido_api::{Client, ClientError};
+use latido_node::run_dir::AGENT_LOCK;
 use latido_platform::process::{self, ChildExit, Launch};
 use latido_platform::runner::CapturedOutput;
 use latido_platform::signal::{self, Signals};
@@ -14,7 +15,6 @@ use std::path::Path;
 use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
 
-const LOCK: &str = "/run/latido-agent.lock";
 /// How long an engine may be unavailable while it restarts after a reload.
 const ENGINE_RESTART: Duration = Duration::from_secs(10);
 const OUTPUT_MAX: usize = 1 << 20;
@@ -88,8 +88,8 @@ impl SetupAgent {
     }
 
     fn try_lock(&mut self) -> Result<bool, String> {
-        let file = File::options().append(true).create(true).mode(0o600).open(LOCK);
-        let file = file.map_err(|error| format!("cannot open {LOCK}: {error}"))?;
+        let file = File::options().append(true).create(true).mode(0o600).open(AGENT_LOCK);
+        let file = file.map_err(|error| format!("cannot open {AGENT_LOCK}: {error}"))?;
         self.lock = file.try_lock().is_ok().then_some(file);
         Ok(self.lock.is_some())
     }

@@ -1,14 +1,17 @@
 //! `latido agent --query`: the questions to a machine that the agent's fixed protocol has no
 //! request for. Each is JSON on standard input, and so is the answer.
 use super::inspection::{LoadedDraft, load};
-use super::{AgentSession, ConfigDraft, FileContents};
+use super::{AgentSession, CarriedFile, ConfigDraft, FileContents, RootedPath, service_files};
 use crate::console::{localized, say};
+use latido_api::history::Record;
+use latido_api::protocol::{ControlRequest, Order};
 use latido_config::ConfigSource;
 use latido_inspect::check::DuplicateSearch;
 use latido_inspect::forgotten::{FilePurpose, LastingFiles};
 use latido_inspect::guards::{GuardOccasion, Objection, ProposedChange};
 use latido_inspect::running::RunningNode;
 use latido_messages::{Message, msg};
+use latido_resource::service_files::{FileBaseline, FileScan};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -33,6 +36,16 @@ enum MachineQuery {
     Objections(ChangeQuery),
     /// `Vec<(Message, Message)>`: what a boot would undo, and the fixes.
     Forgotten { draft: Option<ConfigDraft>, purposes: Vec<FilePurpose>, more: Vec<PathBuf> },
+    /// `(FileScan, FileBaseline)`
+    ServiceFiles(ConfigDraft),
+    /// `Option<CarriedFile>`
+    ServiceFile(RootedPath),
+    /// `()`. A rollback does not undo it.
+    ReplaceServiceFile(RootedPath, Option<CarriedFile>),
+    /// `()`: the nodes have agreed on the files with these checksums.
+    SettleServiceFiles(ConfigDraft, Vec<(String, u32)>),
+    /// `()`: adds an event to the history.
+    Record(Box<Record>),
 }
 
 /// Answers the question on standard input.
@@ -43,11 +56,23 @@ pub fn answer_query() -> String {
 }
 
 fn answer(runtime_dir: PathBuf, query: MachineQuery) -> Result<Value, String> {
-    let running = RunningNode::at(&runtime_dir);
+    let running = || RunningNode::at(&runtime_dir);
     match query {
-        MachineQuery::Objections(query) => Ok(json!(objections(query, running.as_ref())?)),
+        MachineQuery::Objections(query) => Ok(json!(objections(query, running().as_ref())?)),
+        MachineQuery::ServiceFiles(draft) => Ok(json!(service_files::list(&draft)?)),
+        MachineQuery::ServiceFile(place) => Ok(json!(place.read()?)),
+        MachineQuery::ReplaceServiceFile(place, file) => Ok(json!(place.replace(file.as_ref())?)),
+        MachineQuery::SettleServiceFiles(draft, files) => {
+            Ok(json!(service_files::settle(&draft, &files)?))
+        }
+        MachineQuery::Record(event) => {
+            let request = ControlRequest { event: Some(*event), ..ControlRequest::of(Order::Note) };
+            let sent =
+                latido_api::Client::connect(&runtime_dir).and_then(|mut it| it.send(&request));
+            sent.map(|_| Value::Null).map_err(|error| error.to_string())
+        }
         MachineQuery::Forgotten { draft, purposes, more } => {
-            let mut files = LastingFiles::of_machine(running.as_ref());
+            let mut files = LastingFiles::of_machine(running().as_ref());
             if let Some(draft) = draft {
                 let (source, node) = (ConfigSource::Latido((&draft.path).into()), &*draft.node);
                 let config = draft.load().ok().map(|(config, _)| config);
@@ -80,10 +105,47 @@ impl AgentSession {
         output.lines().rev().find_map(parse).transpose().map_err(|why| self.error(&why))
     }
 
+    /// Like `query`, for a question that the machine must know.
+    fn ask<T: DeserializeOwned>(&self, query: &MachineQuery) -> Result<T, String> {
+        self.query(query)?.ok_or_else(|| self.error(&localized(msg!(apply_no_guards))))
+    }
+
     /// The new objections of the node's guards.
     pub(crate) fn objections(&self, change: ChangeQuery) -> Result<Vec<Objection>, String> {
-        let answer = self.query(&MachineQuery::Objections(change))?;
-        answer.ok_or_else(|| self.error(&localized(msg!(apply_no_guards))))
+        self.ask(&MachineQuery::Objections(change))
+    }
+
+    /// The services' files under this configuration; `None` for a release that compares none.
+    pub(crate) fn service_files(
+        &self,
+        draft: ConfigDraft,
+    ) -> Result<Option<(FileScan, FileBaseline)>, String> {
+        self.query(&MachineQuery::ServiceFiles(draft))
+    }
+
+    pub(crate) fn service_file(&self, place: &RootedPath) -> Result<Option<CarriedFile>, String> {
+        self.ask(&MachineQuery::ServiceFile(place.clone()))
+    }
+
+    pub(crate) fn replace_service_file(
+        &self,
+        place: &RootedPath,
+        file: Option<&CarriedFile>,
+    ) -> Result<(), String> {
+        self.ask(&MachineQuery::ReplaceServiceFile(place.clone(), file.cloned()))
+    }
+
+    pub(crate) fn settle_service_files(
+        &self,
+        draft: ConfigDraft,
+        files: Vec<(String, u32)>,
+    ) -> Result<(), String> {
+        self.query::<()>(&MachineQuery::SettleServiceFiles(draft, files)).map(drop)
+    }
+
+    /// Adds an event to the history of the machine's daemon.
+    pub(crate) fn record(&self, event: Record) -> Result<(), String> {
+        self.query::<()>(&MachineQuery::Record(Box::new(event))).map(drop)
     }
 
     /// Warns if a boot would undo a change to the machine's files with these `purposes`, or to the

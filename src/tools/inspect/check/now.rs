@@ -65,7 +65,7 @@ pub fn run_server_checks(service: &VirtualService, servers: &[RealServer]) -> Op
 }
 
 /// Runs the checks in parallel, and returns the results in configuration order.
-fn run_checks(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
+pub(crate) fn run_checks(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
     // Run programs unprivileged by default, as the companion does.
     let is_root = rustix::process::geteuid().is_root();
     let user = if is_root { User::without_rights().ok() } else { None };

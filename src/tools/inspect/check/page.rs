@@ -24,7 +24,7 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
         found.extend(secret_file(&page.users));
     } else if page.login {
         let message = format!("the status page requires a login, but {users} does not exist");
-        let fix = "run `latido page user add NAME` and copy that file to the other nodes";
+        let fix = "run `latido page user add NAME`, then `latido apply`";
         found.push(HostFinding::warning("login", message, fix));
     }
     if let Some(Tls::Given { certificate, key }) = &page.tls {

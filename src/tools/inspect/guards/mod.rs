@@ -38,7 +38,7 @@ struct ChangeGuard {
 
 /// The guards. The quick ones that protect data come first: a reload stops at the first refusal,
 /// and goes ahead if a later guard hangs.
-const GUARDS: [ChangeGuard; 9] = {
+const GUARDS: [ChangeGuard; 10] = {
     use GuardOccasion::{Apply, Check, ForcedReload, Reload, VolumeCommand};
     [
         ChangeGuard { find: volumes::guard, except: &[VolumeCommand] },
@@ -50,6 +50,8 @@ const GUARDS: [ChangeGuard; 9] = {
         ChangeGuard { find: trial::removed_address, except: &[ForcedReload] },
         // It runs the file's checks. `check` does so only with `--now`, and `apply` by its reloads.
         ChangeGuard { find: trial::outage, except: &[Check, Apply, VolumeCommand, ForcedReload] },
+        // `apply` would load such a check, restart the service, and roll back.
+        ChangeGuard { find: trial::new_checks, except: &[Check, Reload, ForcedReload] },
         ChangeGuard { find: advice, except: &[ForcedReload] },
         // `apply` looks after its reloads, when a new service has created its directories.
         ChangeGuard { find: cluster::sync_paths, except: &[Apply, VolumeCommand, ForcedReload] },

@@ -1,10 +1,12 @@
 //! The guard that runs a new configuration's checks once: a typo in a required check would stop its
 //! group on all nodes.
 use super::{Objection, ObjectionWeight, ProposedChange};
-use crate::check::now::{run_server_checks, run_tracked};
+use crate::check::now::{run_checks, run_server_checks, run_tracked};
 use latido_api::Client;
 use latido_api::balance::{RealServerState, VirtualServiceReport};
-use latido_config::{NodeConfig, VirtualService};
+use latido_api::health::HealthState;
+use latido_checks::companion::CheckError;
+use latido_config::{GroupConfig, NodeConfig, VirtualService};
 use latido_messages::msg;
 use std::net::IpAddr;
 
@@ -23,13 +25,37 @@ pub(super) fn outage(change: &ProposedChange<'_>) -> Vec<Objection> {
     Vec::from_iter(why.map(problem))
 }
 
+/// The new checks that fail against a group which serves here, and whose resources stay the same.
+pub(super) fn new_checks(change: &ProposedChange<'_>) -> Vec<Objection> {
+    let (Some(old), Some(running)) = (change.old, change.running) else { return Vec::new() };
+    let (status, mut checks) = (&running.status, Vec::new());
+    let serves = |name: &String| {
+        let group = status.groups.iter().find(|it| it.name == *name);
+        group.is_some_and(|it| {
+            it.owner.as_ref() == Some(&status.node) && it.health.state == HealthState::Serving
+        })
+    };
+    let kinds = |it: &GroupConfig| Vec::from_iter(it.resources.iter().map(|it| it.kind.clone()));
+    for group in change.new.config.groups.iter().filter(|it| serves(&it.name)) {
+        let same = |it: &&GroupConfig| it.name == group.name && kinds(it) == kinds(group);
+        let before = old.config.groups.iter().filter(same).flat_map(|it| &it.resources);
+        for (before, resource) in before.zip(&group.resources) {
+            let new = resource.checks.iter().filter(|check| !before.checks.contains(check));
+            checks.extend(new.map(|it| (format!("{}/{}", group.name, resource.name), it.clone())));
+        }
+    }
+    let failed = run_checks(checks).into_iter();
+    let failed = failed.filter(|it| matches!(it.answer, Err(CheckError::Bad(_))));
+    failed.filter_map(|it| it.failure()).map(|why| problem(msg!(guard_new_check, why))).collect()
+}
+
 /// A check that uses an address which the change removes.
 pub(super) fn removed_address(change: &ProposedChange<'_>) -> Vec<Objection> {
     let why = change.old.and_then(|old| check_of_removed_address(old.config, change.new.config));
     Vec::from_iter(why.map(problem))
 }
 
-fn problem(why: String) -> Objection {
+fn problem(why: impl Into<latido_messages::Message>) -> Objection {
     Objection::new(ObjectionWeight::Problem, why, msg!(guard_outage_fix))
 }
 

@@ -5,6 +5,7 @@ mod health;
 mod managers;
 mod phone;
 mod readiness;
+mod service_files;
 mod site;
 mod uninstall;
 mod upgrades;

@@ -117,9 +117,6 @@ impl WebSite {
     pub(super) fn add_files(&self) {
         (0..2).for_each(|index| _ = self.node(index).does("mkdir -p /srv/files"));
         self.apply(|file| file + "[[sync]]\npaths = [\"/srv/files\"]\n");
-        self.node(0).succeeds(
-            "ssh -n pi sudo latido sync setup --yes & sudo latido sync setup --yes; wait $!",
-        );
         self.upload(0, "first");
         // A file can arrive before the first comparison ends. Until then, the copy is not valid.
         let owner = self.node(0);

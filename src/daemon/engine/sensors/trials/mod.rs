@@ -187,8 +187,14 @@ impl TrialThread {
         let mut known = self.facts.trials.known();
         for (node, inbox) in &copies {
             match inbox.decode() {
-                _ if !node.is_heard() => drop(known.bulletins.remove(&node.name)),
-                Some(bulletin) => drop(known.bulletins.insert(node.name.clone(), bulletin)),
+                _ if !node.is_heard() => {
+                    known.bulletins.remove(&node.name);
+                    known.files.remove(&node.name);
+                }
+                Some((groups, files)) => {
+                    known.bulletins.insert(node.name.clone(), groups);
+                    known.files.insert(node.name.clone(), files);
+                }
                 None => {}
             }
         }
@@ -214,7 +220,9 @@ impl TrialThread {
             });
             known.own(&group.name).failures = failures;
         }
-        let pieces = bulletin::encode(known.bulletins.get(&known.me).map_or(&[], Vec::as_slice));
+        let groups = known.bulletins.get(&known.me).map_or(&[][..], Vec::as_slice);
+        let files = known.files.get(&known.me).cloned().unwrap_or_default();
+        let pieces = bulletin::encode(groups, &files);
         drop(known);
         if pieces != self.announced {
             for piece @ &BulletinPiece { index, count, .. } in &pieces {

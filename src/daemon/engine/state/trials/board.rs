@@ -1,6 +1,6 @@
 //! The trials of all nodes, shared by their thread, the event loop and the control socket's server.
 use super::bulletin::BulletinPiece;
-use super::bulletin::{BulletinInbox, DrillFailure, GroupBulletin};
+use super::bulletin::{BulletinInbox, DrillFailure, FileBulletin, GroupBulletin};
 use crate::state::doorbell::Doorbell;
 use latido_config::name_hash;
 use latido_core::id::{GroupId, GroupSet, NodeId};
@@ -18,6 +18,8 @@ pub(crate) struct KnownTrials {
     pub(crate) me: String,
     /// The bulletin of each node that is heard, and this node's own.
     pub(crate) bulletins: BTreeMap<String, Vec<GroupBulletin>>,
+    /// What the same nodes say of their services' files.
+    pub(crate) files: BTreeMap<String, FileBulletin>,
     /// The floating addresses of each group, to which ports refer.
     pub(crate) addresses: Vec<Vec<IpAddr>>,
     /// For each group that runs here: its ports that no standby reaches any more.

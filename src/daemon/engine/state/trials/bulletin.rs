@@ -1,8 +1,9 @@
 //! The bulletin in which a node tells its peers about its trials, and the reassembly of theirs.
 use super::ports::{ClientPort, LearntPorts};
 use latido_config::name_hash;
+use latido_resource::service_files::FileChecksums;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The length of a piece, in bytes. A slow serial line must have room for one in each frame.
 const PIECE_LEN: usize = 32;
@@ -31,6 +32,22 @@ pub(crate) struct GroupBulletin {
     pub(crate) complaint: Option<(u32, String)>,
     /// The failures of the drills that this node has run.
     pub(crate) failures: Vec<DrillFailure>,
+}
+
+/// What a node says of its services' files. It follows the groups' entries, unless it is empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FileBulletin {
+    /// The first of the files that have changed there.
+    pub(crate) changes: Vec<(String, FileChecksums)>,
+    /// Its own state of its peers' changes, by the path's hash. `None`: it does not compare that.
+    pub(crate) answers: BTreeMap<u32, Option<FileChecksums>>,
+}
+
+impl FileBulletin {
+    /// Its state of a file, if it has answered.
+    pub(crate) fn answer(&self, path: &str) -> Option<Option<FileChecksums>> {
+        self.answers.get(&name_hash(path)).copied()
+    }
 }
 
 /// A drill's verdict on a node.
@@ -88,8 +105,9 @@ pub(crate) struct BulletinPiece {
     bytes: [u8; PIECE_LEN],
 }
 
-/// Cuts a bulletin into pieces. If it is too long, its texts go first, and then its last groups.
-pub(crate) fn encode(groups: &[GroupBulletin]) -> Vec<BulletinPiece> {
+/// Cuts a bulletin into pieces. If it is too long, its files go first, then its texts, and then
+/// its last groups.
+pub(crate) fn encode(groups: &[GroupBulletin], files: &FileBulletin) -> Vec<BulletinPiece> {
     let pack = |groups: &[GroupBulletin]| {
         let entries = groups.iter().filter_map(|it| postcard::to_extend(it, Vec::new()).ok());
         postcard::to_extend(&Vec::<Vec<u8>>::from_iter(entries), Vec::new()).unwrap_or_default()
@@ -102,6 +120,10 @@ pub(crate) fn encode(groups: &[GroupBulletin]) -> Vec<BulletinPiece> {
             None => drop(groups.pop()),
         }
         bytes = pack(&groups);
+    }
+    let more = postcard::to_extend(files, Vec::new()).unwrap_or_default();
+    if *files != FileBulletin::default() && bytes.len() + more.len() <= LEN_MAX {
+        bytes.extend(more);
     }
     bytes.resize(bytes.len().next_multiple_of(PIECE_LEN), 0);
     let (sum, count) = (checksum(&bytes), (bytes.len() / PIECE_LEN) as u8); // at most PIECES_MAX
@@ -158,11 +180,12 @@ impl BulletinInbox {
     }
 
     /// The bulletin, if it is whole.
-    pub(crate) fn decode(&self) -> Option<Vec<GroupBulletin>> {
+    pub(crate) fn decode(&self) -> Option<(Vec<GroupBulletin>, FileBulletin)> {
         let bytes = self.bytes.get(..self.identity.1.into())?.as_flattened();
         (self.is_complete() && checksum(bytes) == self.identity.0).then_some(())?;
-        let entries: Vec<&[u8]> = postcard::from_bytes(bytes).ok()?;
-        Some(entries.into_iter().filter_map(|entry| postcard::from_bytes(entry).ok()).collect())
+        let (entries, rest): (Vec<&[u8]>, _) = postcard::take_from_bytes(bytes).ok()?;
+        let groups = entries.into_iter().filter_map(|entry| postcard::from_bytes(entry).ok());
+        Some((groups.collect(), postcard::from_bytes(rest).unwrap_or_default()))
     }
 }
 
@@ -180,14 +203,16 @@ mod tests {
     fn a_bulletin_arrives_in_any_order_and_is_never_mixed_with_an_earlier_one() {
         let [old, new] = ["a", "b"].map(|text| vec![failed(7, &text.repeat(100))]);
         let mut inbox = BulletinInbox::default();
-        encode(&old).iter().for_each(|piece| _ = inbox.put(piece));
-        assert_eq!(inbox.decode(), Some(old));
-        let pieces = encode(&new);
+        encode(&old, &FileBulletin::default()).iter().for_each(|piece| _ = inbox.put(piece));
+        assert_eq!(inbox.decode(), Some((old, FileBulletin::default())));
+        let changes = vec![("/etc/nginx/nginx.conf".into(), FileChecksums { old: 1, now: 2 })];
+        let files = FileBulletin { changes, answers: [(7, None)].into() };
+        let pieces = encode(&new, &files);
         for piece in pieces[1..].iter().rev() {
             assert!(!inbox.put(piece) && inbox.decode().is_none());
         }
         assert!(inbox.put(&pieces[0]) && !inbox.put(&pieces[0]));
-        assert_eq!(inbox.decode(), Some(new));
+        assert_eq!(inbox.decode(), Some((new, files)));
         assert!(!inbox.put(&BulletinPiece { index: 200, count: 201, ..pieces[0] }));
     }
 
@@ -196,8 +221,8 @@ mod tests {
         let text = format!("the start failed: {} no such file", "é".repeat(500));
         let groups = Vec::from_iter((0..32).map(|name| failed(name, &text)));
         let mut inbox = BulletinInbox::default();
-        encode(&groups).iter().for_each(|piece| _ = inbox.put(piece));
-        let heard = inbox.decode().expect("whole");
+        encode(&groups, &FileBulletin::default()).iter().for_each(|piece| _ = inbox.put(piece));
+        let (heard, _) = inbox.decode().expect("whole");
         assert_eq!(heard.len(), 32);
         let kept = &heard[31].failures[0].detail;
         assert!(kept.starts_with("the start failed") && kept.ends_with("no such file"), "{kept}");
