@@ -2,6 +2,7 @@
 use super::{Drill, DrillOutcome};
 use crate::cli::linktest::diagnose_links;
 use latido_api::placement::NodeRank;
+use latido_api::problems::{ProblemKind, ProblemRow};
 use latido_api::report::{NodeReport, Report};
 use latido_api::span;
 use latido_api::states::{SelfTest, WatchdogKind};
@@ -58,6 +59,10 @@ pub(super) fn state(_: &Drill, report: &Report) -> DrillOutcome {
     let earlier = [ids::problem_drill, ids::problem_group_failed, ids::problem_tracking_elsewhere];
     let mut problems = report.problems.clone();
     problems.retain(|it| !earlier.iter().any(|id| report.messages.get(it).is(*id)));
+    // A drill shows what a difference between the services' files does.
+    let differs = |row: &&ProblemRow| ProblemKind::of_code(&row.code) == ProblemKind::FilesDiffer;
+    let differences = Vec::from_iter(report.problem_rows.iter().flatten().filter(differs));
+    problems.retain(|it| differences.iter().all(|row| row.text != *it));
     if let [first, rest @ ..] = &problems[..] {
         let more =
             if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
