@@ -2,8 +2,9 @@
 use super::command::{CommandError, conclude_as};
 use super::{DaemonArgs, durations};
 use latido_deploy::SshTarget;
-use latido_deploy::apply::{self, ApplyOptions};
+use latido_deploy::apply::{self, ApplyOptions, ApplyOutcome};
 use latido_messages::msg;
+use serde_json::json;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -59,6 +60,9 @@ pub(super) struct ApplyArgs {
     /// How long to wait for each reload, and for the groups to serve after it
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     wait: u32,
+    /// Print JSON with `ok`, `changed`, `files` and `text`, and the progress on standard error
+    #[arg(long)]
+    json: bool,
     #[command(flatten)]
     place: DaemonArgs,
 }
@@ -77,5 +81,20 @@ pub(super) fn run(args: ApplyArgs) -> ExitCode {
         runtime_dir: args.place.runtime_dir,
     };
     super::console::on_interrupt(&msg!(deploy_interrupted));
-    conclude_as("apply", apply::run(&options).map_err(CommandError::Failed))
+    if args.json {
+        super::console::keep_output_free();
+    }
+    let outcome = apply::run(&options);
+    if !args.json {
+        return conclude_as("apply", outcome.map(|it| it.text).map_err(CommandError::Failed));
+    }
+    let json = match &outcome {
+        Ok(ApplyOutcome { text, files }) => {
+            let changed = !files.is_empty();
+            json!({ "schema": 1, "ok": true, "changed": changed, "files": files, "text": text })
+        }
+        Err(text) => json!({ "schema": 1, "ok": false, "text": text }),
+    };
+    let is_done = super::show(&format!("{json}\n")) && outcome.is_ok();
+    ExitCode::from(if is_done { super::DONE } else { super::FAILED })
 }

@@ -2,6 +2,14 @@
 use latido_deploy::Console;
 use latido_messages::{Language, Message};
 use latido_platform::{signal, terminal};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+static IS_OUTPUT_JSON: AtomicBool = AtomicBool::new(false);
+
+/// Sends the progress to standard error, and asks no questions.
+pub(super) fn keep_output_free() {
+    IS_OUTPUT_JSON.store(true, Ordering::Relaxed);
+}
 
 pub(super) struct TerminalConsole;
 
@@ -11,7 +19,10 @@ impl Console for TerminalConsole {
     }
 
     fn progress(&self, line: &str) {
-        terminal::show(&format!("{line}\n"));
+        match IS_OUTPUT_JSON.load(Ordering::Relaxed) {
+            true => terminal::complain(line),
+            false => _ = terminal::show(&format!("{line}\n")),
+        }
     }
 
     fn warn(&self, line: &str) {
@@ -19,11 +30,11 @@ impl Console for TerminalConsole {
     }
 
     fn is_interactive(&self) -> bool {
-        terminal::is_interactive()
+        terminal::is_interactive() && !IS_OUTPUT_JSON.load(Ordering::Relaxed)
     }
 
     fn agrees(&self, question: &str) -> bool {
-        terminal::agrees(question)
+        !IS_OUTPUT_JSON.load(Ordering::Relaxed) && terminal::agrees(question)
     }
 
     fn password(&self, question: &str) -> Option<std::io::Result<String>> {

@@ -240,6 +240,9 @@ objective = "99.95%"
 ignore_ports = [8080, 9090]
 tickle = false
 resources = [{ address = "10.0.0.20/24" }]
+[service_files]
+add = ["/etc/letsencrypt"]
+ignore = ["/etc/pihole/*.db"]
 [drill]
 days = ["saturday", "sunday"]
 time = "04:05"

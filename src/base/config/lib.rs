@@ -114,7 +114,7 @@ pub use resource_kinds::{Compose, ContainerEngine, Mount, Ocf, Route, RunSpec};
 pub use rotation::KeyFile;
 pub use rotation::source_of;
 pub use secrets::{FileSecrets, Redacted, SecretFinder};
-pub use service_files::ServiceFilesConfig;
+pub use service_files::{PathPatterns, ServiceFilesConfig};
 pub use settings::core_config;
 pub use settings::{micros, settings, span};
 pub use state_file::StateFile;

@@ -1,6 +1,7 @@
 //! `[service_files]`, and the files that the rest of the configuration names.
 use super::write::TomlEntries;
 use crate::{CheckKind, InlinedFile, Login, NodeConfig, NotifyMethod, Tls};
+use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
 /// The changes to the set of files that the nodes compare.
@@ -9,17 +10,36 @@ pub struct ServiceFilesConfig {
     /// More files and directories.
     pub add: Vec<String>,
     /// The files and directories that belong to each machine.
-    pub ignore: Vec<glob::Pattern>,
+    pub ignore: PathPatterns,
+}
+
+/// Absolute paths with wildcards.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Vec<String>", into = "Vec<String>")]
+pub struct PathPatterns(pub(crate) Vec<glob::Pattern>);
+
+impl PathPatterns {
+    /// Whether one matches this path, or a directory above it.
+    pub fn cover(&self, path: &str) -> bool {
+        Path::new(path).ancestors().any(|path| self.0.iter().any(|it| it.matches_path(path)))
+    }
+}
+
+impl From<Vec<String>> for PathPatterns {
+    fn from(texts: Vec<String>) -> Self {
+        PathPatterns(texts.iter().filter_map(|text| text.parse().ok()).collect())
+    }
+}
+
+impl From<PathPatterns> for Vec<String> {
+    fn from(patterns: PathPatterns) -> Self {
+        patterns.0.iter().map(ToString::to_string).collect()
+    }
 }
 
 impl ServiceFilesConfig {
-    /// Whether `ignore` matches this path, or a directory above it.
-    pub fn ignores(&self, path: &Path) -> bool {
-        path.ancestors().any(|path| self.ignore.iter().any(|it| it.matches_path(path)))
-    }
-
     pub(super) fn table(&self) -> Option<String> {
-        let ignore = Vec::from_iter(self.ignore.iter().map(glob::Pattern::as_str));
+        let ignore = Vec::from(self.ignore.clone());
         let entries = TomlEntries::default().list("add", &self.add).list("ignore", &ignore);
         (*self != Self::default()).then(|| entries.under("[service_files]"))
     }

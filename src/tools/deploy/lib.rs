@@ -7,6 +7,7 @@ pub mod apply;
 pub mod bug_report;
 pub mod card;
 mod console;
+mod file_plan;
 mod init_system;
 pub mod initial_config;
 mod members;

@@ -20,7 +20,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> ServiceFil
                 files.add.push(path.to_owned());
             } else {
                 match glob::Pattern::new(path) {
-                    Ok(pattern) => files.ignore.push(pattern),
+                    Ok(pattern) => files.ignore.0.push(pattern),
                     Err(error) => {
                         let message = format!("`{path}` is not a pattern: {}", error.msg);
                         report.error(entry.at, message, "for example \"/etc/pihole/*.db\"");

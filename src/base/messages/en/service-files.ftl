@@ -7,13 +7,13 @@ files-changed-on-both = both nodes have changed { $files }: run `latido apply --
 files-too-many = the services have more than { $limit } files, so { $path } is not compared: add what is not
     configuration to `ignore` in [service_files]
 files-changed-there = { $node } has changed { $path }: run `latido apply` there, or add `--copy PATH` to overwrite it
-files-other-release = { $path } is not copied, because this node has { $here ->
+files-other-release = { $path } is not copied, because { $source } has { $here ->
         [none] no package for it
        *[other] { $here }
     } and { $node } has { $there ->
         [none] no package for it
        *[other] { $there }
-    }: install the same release on both, or add `--copy PATH`
+    }: install the same release on both, then run `latido apply --copy { $path }` on { $source }
 files-by-hand = { $why }: copy it by hand
 files-not-compared = --copy { $path }: that is no file of a service; list it in `add` in [service_files]
 files-old-release = { $node }: its Latido cannot compare services' files: `latido upgrade` gives all nodes the same version

@@ -7,13 +7,13 @@ files-changed-on-both = ambos nodos han cambiado { $files }: ejecute `latido app
 files-too-many = los servicios tienen más de { $limit } archivos, así que { $path } no se compara: añada lo que no sea
     configuración a `ignore` en [service_files]
 files-changed-there = { $node } ha cambiado { $path }: ejecute allí `latido apply`, o añada `--copy PATH` para sobrescribirlo
-files-other-release = { $path } no se copia, porque este nodo { $here ->
+files-other-release = { $path } no se copia, porque { $source } { $here ->
         [none] no tiene su paquete
        *[other] tiene { $here }
     } y { $node } { $there ->
         [none] no tiene su paquete
        *[other] tiene { $there }
-    }: instale la misma versión en ambos, o añada `--copy PATH`
+    }: instale la misma versión en ambos, y ejecute `latido apply --copy { $path }` en { $source }
 files-by-hand = { $why }: cópielo a mano
 files-not-compared = --copy { $path }: no es un archivo de un servicio; inclúyalo en `add` en [service_files]
 files-old-release = { $node }: su Latido no puede comparar los archivos de los servicios: `latido upgrade` da a todos los

@@ -15,8 +15,9 @@ use std::time::{Duration, Instant};
 
 const DIFFER: (ProblemKind, &str) = (ProblemKind::FilesDiffer, "");
 const TOO_MANY: (ProblemKind, &str) = (ProblemKind::FilesUncompared, "");
-/// The interval between scans while no node has a change.
+/// The interval between scans while nothing happens, and between questions to the package manager.
 const INTERVAL: Duration = Duration::from_secs(15);
+const SEARCH: Duration = Duration::from_secs(3600);
 /// The most changes, and the most bytes of their paths, that are announced at a time.
 const ANNOUNCED: (usize, usize) = (6, 240);
 /// The most versions of a changed file that are remembered.
@@ -25,20 +26,42 @@ const VERSIONS_MAX: usize = 8;
 pub(crate) struct ServiceFileWatch {
     file: StateFile<FileBaseline>,
     baseline: FileBaseline,
-    saved: FileBaseline,
+    /// Whether `file` lacks something that could not be found out again.
+    must_save: bool,
     /// The inode and time of change of `file` when it was last read. `latido apply` writes it too.
     read_as: Option<(u64, i64, i64)>,
-    /// The checksums that each changed file has had, the newest first.
-    versions: BTreeMap<String, Vec<u32>>,
+    /// What is known of each changed file.
+    pending: BTreeMap<String, PendingChange>,
     search: RootSearch,
     scanner: FileScanner,
     scan: FileScan,
-    /// When the list of installed packages last changed, as of the last search.
-    packages: Option<i64>,
+    /// When the list of installed packages last changed.
+    packages: Option<(i64, i64)>,
+    /// When the package manager is asked again. It may not have answered the last time.
+    next_search: Instant,
     /// A changed unit may name other files.
-    must_search: bool,
-    is_quiet: bool,
-    next: Instant,
+    has_changed: bool,
+    /// The peers' bulletins at the last scan.
+    heard: BTreeMap<String, FileBulletin>,
+    next_scan: Instant,
+}
+
+#[derive(Default)]
+struct PendingChange {
+    /// The checksums that the file has had, the newest first.
+    versions: Vec<u32>,
+    /// No peer compares it so far.
+    is_unshared: bool,
+}
+
+/// Whether a command is changing this machine. It may take its copies back, so no peer may hear of
+/// them yet.
+fn is_applying() -> bool {
+    std::fs::File::open(AGENT_LOCK).is_ok_and(|lock| lock.try_lock_shared().is_err())
+}
+
+fn packages_stamp() -> Option<(i64, i64)> {
+    std::fs::metadata("/var/lib/dpkg/status").map(|it| (it.ctime(), it.ctime_nsec())).ok()
 }
 
 impl ServiceFileWatch {
@@ -46,100 +69,115 @@ impl ServiceFileWatch {
         ServiceFileWatch {
             file: FileBaseline::file(state_dir, cluster, node),
             baseline: FileBaseline::default(),
-            saved: FileBaseline::default(),
+            must_save: false,
             read_as: None,
-            versions: BTreeMap::new(),
+            pending: BTreeMap::new(),
             search: RootSearch::default(),
             scanner: FileScanner::default(),
             scan: FileScan::default(),
-            packages: None,
-            must_search: true,
-            is_quiet: true,
-            next: Instant::now(),
+            packages: packages_stamp(),
+            next_search: Instant::now(),
+            has_changed: false,
+            heard: BTreeMap::new(),
+            next_scan: Instant::now(),
         }
     }
 
     /// Scans if that is due, tells the peers, and sets or clears the defects.
     pub(crate) fn turn(&mut self, config: &NodeConfig, me: usize, facts: &Facts) {
-        let mut peers = facts.trials.known().files.clone();
+        let (now, mut peers) = (Instant::now(), facts.trials.known().files.clone());
         let announced = peers.remove(&facts.node).unwrap_or_default();
-        let is_asked = peers.values().any(|peer| !peer.changes.is_empty());
-        if self.is_quiet && !is_asked && Instant::now() < self.next {
+        if peers == self.heard && now < self.next_scan || is_applying() {
             return;
         }
-        self.look(config, me);
-        self.settle(&peers, config.nodes.len() - 1);
-        let own = self.bulletin(&peers);
-        match self.differences(&peers, &facts.node) {
-            Some(problem) => _ = facts.defects.set(DIFFER, problem),
-            None => facts.defects.clear(DIFFER),
+        self.heard.clone_from(&peers);
+        if std::mem::replace(&mut self.packages, packages_stamp()) != self.packages {
+            // A package is being installed. Its files are judged when they are all there.
+            (self.next_search, self.next_scan) = (now, now + INTERVAL);
+            return;
         }
-        match &self.scan.overflow {
-            Some(path) => {
-                _ = facts.defects.set(TOO_MANY, msg!(files_too_many, path, limit = FILES_MAX))
+        let scan = self.look(config, me);
+        if is_applying() {
+            self.next_scan = now;
+            return;
+        }
+        self.take(scan);
+        self.settle(&peers, config.nodes.len() - 1);
+        let problem = self.differences(&peers, &facts.node);
+        // A repair is noticed at the next turn.
+        self.next_scan = if problem.is_some() { now } else { now + INTERVAL };
+        let too_many = self.scan.overflow.as_ref();
+        let too_many = too_many.map(|path| msg!(files_too_many, path, limit = FILES_MAX));
+        for (defect, problem) in [(DIFFER, problem), (TOO_MANY, too_many)] {
+            match problem {
+                Some(problem) => _ = facts.defects.set(defect, problem),
+                None => facts.defects.clear(defect),
             }
-            None => facts.defects.clear(TOO_MANY),
         }
         // A state directory that cannot be written is reported by its other users.
-        if self.baseline != self.saved && self.file.write(&self.baseline).is_ok() {
-            self.saved = self.baseline.clone();
-        }
-        self.is_quiet = own == FileBulletin::default();
-        if own != announced {
+        self.must_save = self.must_save && self.file.write(&self.baseline).is_err();
+        // In cleartext, a checksum would give a short password away.
+        let own = self.bulletin(&peers);
+        if own != announced && config.keys.authenticated {
             facts.trials.known().files.insert(facts.node.clone(), own);
             facts.trials.wake();
         }
     }
 
-    fn look(&mut self, config: &NodeConfig, me: usize) {
-        let stamp = self.file.path().metadata().map(|it| (it.ino(), it.ctime(), it.ctime_nsec()));
-        if std::mem::replace(&mut self.read_as, stamp.ok()) != self.read_as {
-            self.saved = self.file.load().unwrap_or_default();
-            self.baseline = self.saved.clone();
+    fn look(&mut self, config: &NodeConfig, me: usize) -> FileScan {
+        let is_due = Instant::now() >= self.next_search;
+        if is_due {
+            (self.search, self.next_search) = (RootSearch::default(), Instant::now() + SEARCH);
         }
-        let packages = std::fs::metadata("/var/lib/dpkg/status").map(|it| it.ctime()).ok();
-        if std::mem::replace(&mut self.packages, packages) != packages {
-            (self.search, self.must_search) = (RootSearch::default(), true);
-        }
-        let roots = match self.must_search {
+        let roots = match is_due || self.has_changed {
             true => self.search.roots(config, me),
             false => self.scan.roots.clone(),
         };
-        let scan = self.scanner.scan(config, roots);
-        self.must_search = scan.files != self.scan.files;
-        self.baseline.adopt(&scan);
-        (self.scan, self.next) = (scan, Instant::now() + INTERVAL);
+        self.scanner.scan(config, roots)
+    }
+
+    fn take(&mut self, scan: FileScan) {
+        let stamp = self.file.path().metadata().map(|it| (it.ino(), it.ctime(), it.ctime_nsec()));
+        if std::mem::replace(&mut self.read_as, stamp.ok()) != self.read_as {
+            self.baseline = self.file.load().unwrap_or_default();
+        }
+        self.has_changed = scan.files != self.scan.files;
+        self.must_save |= self.baseline.adopt(&scan);
+        self.scan = scan;
     }
 
     /// Moves the baseline of each change that all `count` peers have, or need not have. That may
     /// be an earlier version: the file can change again before their answers arrive.
     fn settle(&mut self, peers: &BTreeMap<String, FileBulletin>, count: usize) {
-        let (mut earlier, mut settled) = (std::mem::take(&mut self.versions), Vec::new());
+        let mut earlier = std::mem::take(&mut self.pending);
         for (path, own) in self.baseline.changes(&self.scan) {
-            let mut versions = earlier.remove(&path).unwrap_or_default();
-            versions.retain(|it| *it != own.now);
-            versions.truncate(VERSIONS_MAX - 1);
-            versions.insert(0, own.now);
+            let mut change = earlier.remove(&path).unwrap_or_default();
+            change.versions.retain(|it| *it != own.now);
+            change.versions.truncate(VERSIONS_MAX - 1);
+            change.versions.insert(0, own.now);
             let answers = Vec::from_iter(peers.values().filter_map(|peer| peer.answer(&path)));
-            let verdicts = |now| {
-                answers.iter().flatten().map(move |it| FileChecksums { now, ..own }.against(*it))
-            };
-            let is_shared = |now: &u32| verdicts(*now).all(|it| it == FileVerdict::Equal);
-            let is_own = verdicts(own.now)
-                .all(|it| matches!(it, FileVerdict::Equal | FileVerdict::OfMachine));
-            let agreed = versions.iter().copied().find(is_shared).or(is_own.then_some(own.now));
-            settled.extend(agreed.filter(|_| answers.len() == count).map(|it| (path.clone(), it)));
-            self.versions.insert(path, versions);
-        }
-        let is_applying =
-            || std::fs::File::open(AGENT_LOCK).is_ok_and(|lock| lock.try_lock_shared().is_err());
-        if !settled.is_empty() && !is_applying() {
-            settled.iter().for_each(|(path, checksum)| self.baseline.settle(path, *checksum));
+            let theirs = Vec::from_iter(answers.iter().flatten());
+            if answers.len() == count {
+                change.is_unshared = theirs.is_empty();
+                let is_shared = |version: &&u32| theirs.iter().all(|it| it.now == **version);
+                let shared = change.versions.iter().find(is_shared).filter(|it| **it != own.old);
+                let is_own = |theirs: &&FileChecksums| {
+                    matches!(own.against(**theirs), FileVerdict::Equal | FileVerdict::OfMachine)
+                };
+                let agreed = shared.copied().or(theirs.iter().all(is_own).then_some(own.now));
+                if let Some(checksum) = agreed.filter(|_| !theirs.is_empty()) {
+                    self.baseline.settle(&path, checksum);
+                    // A service may rewrite a file of its machine all day.
+                    self.must_save |= shared.is_some();
+                }
+            }
+            self.pending.insert(path, change);
         }
     }
 
     fn bulletin(&self, peers: &BTreeMap<String, FileBulletin>) -> FileBulletin {
         let (mut changes, mut bytes) = (self.baseline.changes(&self.scan), 0);
+        changes.sort_by_key(|(path, _)| self.pending.get(path).is_some_and(|it| it.is_unshared));
         changes.truncate(ANNOUNCED.0);
         changes.retain(|(path, _)| {
             bytes += path.len();

@@ -1,4 +1,5 @@
 //! The baseline of a node's files, and the verdict on one file of two nodes.
+use super::scan::LeftOutPaths;
 use super::{ABSENT, FileScan};
 use latido_config::{Durability, StateFile};
 use serde::{Deserialize, Serialize};
@@ -47,8 +48,10 @@ impl FileChecksums {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FileBaseline {
-    /// A file below one of these that `files` lacks did not exist.
-    roots: BTreeSet<String>,
+    /// The roots that it covers, and whether the package of each was installed. A file below one of
+    /// them that `files` lacks did not exist.
+    roots: BTreeMap<String, bool>,
+    left_out: LeftOutPaths,
     files: BTreeMap<String, u32>,
 }
 
@@ -59,12 +62,29 @@ impl FileBaseline {
         StateFile::json(path, 0o600, Durability::PowerCut).creating_directory()
     }
 
-    /// Takes in the roots that are new, with their files as they are.
-    pub fn adopt(&mut self, scan: &FileScan) {
-        let is_known = |path: &str| self.roots.iter().any(|root| Path::new(path).starts_with(root));
-        let new = Vec::from_iter(scan.files.iter().filter(|(path, _)| !is_known(path)));
-        self.files.extend(new.into_iter().map(|(path, sum)| (path.clone(), *sum)));
-        self.roots.extend(scan.roots.iter().map(|root| root.path.clone()));
+    /// Takes in the files that it does not cover yet, as they are. Returns whether there were any
+    /// such places.
+    pub fn adopt(&mut self, scan: &FileScan) -> bool {
+        let is_known = |path: &str, is_packaged: bool| {
+            let mut above = self.roots.iter().filter(|it| Path::new(path).starts_with(it.0));
+            above.any(|(_, was_packaged)| *was_packaged || !is_packaged)
+        };
+        let roots = scan.roots.iter().map(|root| (root.path.clone(), root.release.is_some()));
+        let roots = Vec::from_iter(roots.filter(|(path, packaged)| !is_known(path, *packaged)));
+        if roots.is_empty() && self.left_out == scan.left_out {
+            return false;
+        }
+        let is_new = |path: &&String| {
+            let is_covered =
+                |is_packaged| is_known(path, is_packaged) && !self.left_out.cover(path);
+            scan.root_of(path).is_some_and(|root| !is_covered(root.release.is_some()))
+        };
+        for path in Vec::from_iter(self.paths(scan).into_iter().filter(is_new).cloned()) {
+            self.settle(&path, scan.files.get(&path).copied().unwrap_or(ABSENT));
+        }
+        self.roots.extend(roots);
+        self.left_out = scan.left_out.clone();
+        true
     }
 
     /// A file's checksums, or `None` if this node does not compare that path.

@@ -2,7 +2,7 @@
 use crate::ResourceDefinition;
 use latido_config::NodeConfig;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// Where packages keep their programs, which are the package manager's to update.
@@ -13,10 +13,10 @@ const PACKAGED: [&str; 4] = ["/usr", "/bin", "/sbin", "/lib"];
 pub struct FileRoot {
     /// Its absolute path.
     pub path: String,
-    /// The group whose resource uses it.
-    pub group: Option<String>,
-    /// Whether `latido.toml` names it, so that a node cannot do without it.
-    pub is_named: bool,
+    /// The groups that use it.
+    pub groups: BTreeSet<String>,
+    /// The files there that `latido.toml` names, so that a node cannot do without them.
+    pub named: BTreeSet<String>,
     /// The package of its service, with the upstream version.
     pub release: Option<String>,
 }
@@ -29,35 +29,57 @@ type PackageRoots = (String, Vec<PathBuf>);
 pub struct RootSearch(BTreeMap<String, Option<PackageRoots>>);
 
 impl RootSearch {
-    /// The roots of the node with this index. May block for seconds.
+    /// The roots of the node with this index, none below another. May block for seconds.
     pub fn roots(&mut self, config: &NodeConfig, me: usize) -> Vec<FileRoot> {
         let mut all: Vec<FileRoot> = Vec::new();
-        let mut add = |path: &Path, group: Option<&String>, is_named, release: Option<&String>| {
-            let is_packaged =
-                PACKAGED.iter().any(|it| path.starts_with(it)) && !path.starts_with("/usr/local");
-            if let Some(path) = path.to_str().filter(|_| path.is_absolute() && !is_packaged)
-                && all.iter().all(|known| known.path != path)
-            {
-                let (group, release) = (group.cloned(), release.cloned());
-                all.push(FileRoot { path: path.to_owned(), group, is_named, release });
-            }
-        };
-        for group in config.groups.iter().filter(|group| group.prefer.contains(&me)) {
+        let mut add =
+            |path: &Path, groups: &[&String], is_named: bool, release: Option<&String>| {
+                let is_packaged = PACKAGED.iter().any(|it| path.starts_with(it))
+                    && !path.starts_with("/usr/local");
+                if let Some(path) = path.to_str().filter(|_| path.is_absolute() && !is_packaged) {
+                    all.push(FileRoot {
+                        path: path.to_owned(),
+                        groups: groups.iter().copied().cloned().collect(),
+                        named: is_named.then(|| path.to_owned()).into_iter().collect(),
+                        release: release.cloned(),
+                    });
+                }
+            };
+        let groups = Vec::from_iter(config.groups.iter().filter(|it| it.prefer.contains(&me)));
+        for group in &groups {
             for definition in crate::definitions(group, &config.groups) {
                 let known = self.0.entry(definition.name.clone());
                 let package = known.or_insert_with(|| package_roots(&definition)).as_ref();
-                let (name, release) = (Some(&group.name), package.map(|it| &it.0));
+                let (name, release) = (&[&group.name], package.map(|it| &it.0));
                 let packaged = package.into_iter().flat_map(|it| it.1.clone());
                 for path in packaged.chain(definition.settings()) {
                     add(&path, name, false, release);
                 }
-                definition.own_files().iter().for_each(|path| add(path, name, true, release));
+                // A package brings its own unit, so one in /etc only overrides that.
+                let is_named = package.is_none();
+                definition.own_files().iter().for_each(|path| add(path, name, is_named, release));
             }
         }
-        config.named_files().iter().for_each(|path| add(path, None, true, None));
-        config.service_files.add.iter().for_each(|path| add(path.as_ref(), None, false, None));
-        all
+        config.named_files().iter().for_each(|path| add(path, &[], true, None));
+        let names = Vec::from_iter(groups.iter().map(|group| &group.name));
+        config.service_files.add.iter().for_each(|path| add(path.as_ref(), &names, false, None));
+        outermost(all)
     }
+}
+
+/// Merges each root into the one that it lies in. A link there is then compared as a link.
+fn outermost(mut all: Vec<FileRoot>) -> Vec<FileRoot> {
+    all.sort_by(|a, b| Path::new(&a.path).cmp(Path::new(&b.path)));
+    all.dedup_by(|inner, outer| {
+        let is_within = Path::new(&inner.path).starts_with(&outer.path);
+        if is_within {
+            outer.groups.append(&mut inner.groups);
+            outer.named.append(&mut inner.named);
+            outer.release = outer.release.take().or(inner.release.take());
+        }
+        is_within
+    });
+    all
 }
 
 fn package_roots(definition: &ResourceDefinition) -> Option<PackageRoots> {

@@ -1,18 +1,17 @@
 //! `latido apply`: copies this node's configuration file and its services' changed files to all
 //! nodes, and reloads them.
 mod drill;
-mod files;
 mod phases;
 mod preflight;
 mod replication;
 mod rollout;
 
 use crate::console::{confirm, console, localized, say};
+use crate::file_plan::{FileChoice, FilePlan};
 use crate::remote::{
     AgentSession, ConfigDraft, ConfigSummary, FileContents, KnownHosts, SshTarget, lock_all,
     test_ports,
 };
-use files::FilePlan;
 use latido_api::history::Record;
 use latido_api::report::Report;
 use latido_config::LATIDO_TOML;
@@ -112,11 +111,19 @@ impl<'a> ApplyTarget<'a> {
     }
 }
 
-/// Updates all nodes, and returns the closing message.
+/// The result of [`run`].
+pub struct ApplyOutcome {
+    /// The closing message.
+    pub text: String,
+    /// The files that it has changed on some node, or would have without `dry_run`.
+    pub files: Vec<String>,
+}
+
+/// Updates all nodes.
 ///
 /// # Errors
 /// It was refused or has failed; the message says what was changed.
-pub fn run(args: &ApplyOptions) -> Result<String, String> {
+pub fn run(args: &ApplyOptions) -> Result<ApplyOutcome, String> {
     let local = open(None, args)?;
     let new = ApplyTarget::read(&local)?.new_file(args)?;
     let summary = match local.summarise(&new) {
@@ -140,27 +147,30 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     if targets[0].new_file(args)?.file.bytes != new.file.bytes {
         return Err(unchanged(localized(msg!(apply_modified, path = new.path))));
     }
-    let mut files = FilePlan::new(&targets, &new.file, args).map_err(unchanged)?;
-    let is_current = targets.iter().all(|target| target.is_current(&new.file));
-    if is_current && files.is_empty() {
-        let done = up_to_date(&targets, &files, args)?;
+    let chosen = Vec::from_iter(args.copy.iter().filter_map(|it| std::path::absolute(it).ok()));
+    let nodes = targets.iter().map(|target| (target.machine, target.draft(&new.file))).collect();
+    let files = FilePlan::new(nodes, FileChoice::Paths(&chosen)).map_err(unchanged)?;
+    let is_new = !targets.iter().all(|target| target.is_current(&new.file));
+    let changed = is_new.then(|| targets[0].path.clone()).into_iter().chain(files.paths());
+    let changed = Vec::from_iter(changed);
+    if changed.is_empty() {
+        let text = up_to_date(&targets, &files, args)?;
         if !args.dry_run {
             drill::offer(&targets[0], &[], args)?;
         }
-        return Ok(done);
+        return Ok(ApplyOutcome { text, files: changed });
     }
     preflight::show_changes(&targets, &new.file)?;
     files.show();
-    files.refused.iter().for_each(|why| say(msg!(files_refused, why)));
     // The guards would miss the files that are yet to be copied.
-    let checks_later = !is_current && files.supplies_named();
-    if !is_current && !checks_later {
+    let checks_later = is_new && files.supplies_named();
+    if is_new && !checks_later {
         check(&targets, &new, args)?;
     }
     let diverged = preflight::warn_if_diverged(&targets, &new.file)?;
     if args.dry_run {
         checks_later.then(|| say(msg!(files_unchecked)));
-        return Ok(localized(msg!(deploy_dry_run)));
+        return Ok(ApplyOutcome { text: localized(msg!(deploy_dry_run)), files: changed });
     }
     if !args.yes && (console().is_some_and(|it| it.is_interactive()) || diverged && !args.force) {
         confirm()?;
@@ -169,28 +179,36 @@ pub fn run(args: &ApplyOptions) -> Result<String, String> {
     if checks_later {
         check(&targets, &new, args).map_err(|why| files.take_back(why))?;
     }
-    if !is_current {
+    if is_new {
         rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Apply)
             .map_err(|why| files.take_back(why))?;
     }
-    record(
-        &targets,
-        (!is_current).then(|| targets[0].path.clone()).into_iter().chain(files.paths()),
-    );
-    targets.iter().for_each(|target| warn_of_missing_paths(target.machine, &new));
+    record(&targets, &changed);
+    complete(&targets, (&new, is_new), files, args)?;
+    Ok(ApplyOutcome { text: localized(msg!(apply_done, nodes = names.join(", "))), files: changed })
+}
+
+/// The steps after all nodes have the files: replication, and the drill.
+fn complete(
+    targets: &[ApplyTarget<'_>],
+    (new, is_new): (&ConfigDraft, bool),
+    mut files: FilePlan<'_>,
+    args: &ApplyOptions,
+) -> Result<(), String> {
+    targets.iter().for_each(|target| warn_of_missing_paths(target.machine, new));
     for node in &args.without {
         say(msg!(apply_skipped, node));
     }
-    replication::set_up(&targets, &new, args)?;
+    replication::set_up(targets, new, args)?;
     let mut groups = files.groups();
-    groups.extend(drill::changed_groups(&targets[0], &new));
+    groups.extend(drill::changed_groups(&targets[0], new));
     drill::offer(&targets[0], &Vec::from_iter(groups), args)
-        .map_err(|why| files.take_back_for_groups(why))?;
-    // A node that was skipped must still be told of the edits.
-    if args.without.is_empty() {
-        files.settle(&targets, &new.file)?;
+        .map_err(|why| files.take_back_for_groups(why, is_new))?;
+    // The daemons do the same, a little later.
+    if let Err(why) = files.settle(!args.without.is_empty()) {
+        say(msg!(files_refused, why));
     }
-    Ok(localized(msg!(apply_done, nodes = names.join(", "))))
+    Ok(())
 }
 
 /// Checks the new file on all nodes, and tests their firewalls.
@@ -207,10 +225,10 @@ fn check(
 }
 
 /// Adds the change and its user to the history of the first node that runs.
-fn record(targets: &[ApplyTarget<'_>], files: impl Iterator<Item = String>) {
+fn record(targets: &[ApplyTarget<'_>], files: &[String]) {
     let own = User::local(&rustix::process::getuid().as_raw().to_string()).map(|it| it.name);
     let user = std::env::var("SUDO_USER").ok().or(own).unwrap_or_default();
-    let text = msg!(apply_event, user, files = Vec::from_iter(files));
+    let text = msg!(apply_event, user, files);
     let (cause, by) = (Some("apply".to_owned()), Some(user));
     let event = Record { cause, by, ..Record::saying("command", "info", &text) };
     let running = targets.iter().find(|target| target.status.is_some());
@@ -238,7 +256,7 @@ fn up_to_date(
 ) -> Result<String, String> {
     // A drill is wanted all the same: it shows what the differences do.
     if args.drill {
-        files.refused.iter().for_each(|why| say(msg!(files_refused, why)));
+        files.show();
     } else if !files.refused.is_empty() {
         return Err(localized(latido_messages::Message::join(&files.refused, "\n")));
     }

@@ -68,6 +68,12 @@ pub(super) fn write_files(plan: &MachinePlan<'_>, adds_witness: bool) -> Result<
 
 /// Reloads a running node, with the cards of its new cables up.
 fn reload(plan: &MachinePlan<'_>) -> Result<(), String> {
+    raise_cards(plan)?;
+    plan.machine.run(&["latido", "reload"]).map(drop)
+}
+
+/// Brings the cards of the cables up again, after the network managers have read their new files.
+pub(super) fn raise_cards(plan: &MachinePlan<'_>) -> Result<(), String> {
     // A manager that gives a card up also takes it down, a moment after its own reload.
     for pause in [RELEASE_PAUSE, Duration::ZERO].into_iter().filter(|_| !plan.down.is_empty()) {
         for card in &plan.down {
@@ -75,7 +81,7 @@ fn reload(plan: &MachinePlan<'_>) -> Result<(), String> {
         }
         std::thread::sleep(pause);
     }
-    plan.machine.run(&["latido", "reload"]).map(drop)
+    Ok(())
 }
 
 pub(super) fn start_all(plan: &PairPlan<'_>) -> Result<(), String> {

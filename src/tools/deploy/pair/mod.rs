@@ -71,14 +71,16 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     lock_all(&machines)?;
     machines[..2].iter().try_for_each(crate::uninstall::refuse_standalone)?;
     let plan = PairPlan::new(&machines, args)?;
+    let files = plan.service_files()?;
     plan.show()?;
+    files.show();
     for (index, machine) in machines.iter().enumerate() {
         let draft = (index < 2).then(|| plan.draft(index));
         let witness = Vec::from_iter(draft.is_none().then(|| WITNESS_TOML.into()));
         machine.warn_if_forgotten(draft.as_ref(), &FilePurpose::OF_NODE, &witness)?;
     }
     // An early check would fail on passwords and scripts that are not copied yet.
-    let check_first = !plan.copies_other_files;
+    let check_first = !plan.copies_other_files && files.is_empty();
     if check_first {
         verification::examine(&plan, args.force)?;
     }
@@ -94,6 +96,7 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     let carry_out = || {
         plan.machines.iter().try_for_each(|it| install::write_files(it, plan.adds_witness))?;
         if !check_first {
+            plan.machines.iter().try_for_each(install::raise_cards)?;
             verification::examine(&plan, args.force)?;
         }
         install::start_all(&plan)?;
@@ -103,7 +106,8 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
         plan.machines.iter().try_for_each(install::enable)
     };
     let order: Vec<&AgentSession> = plan.start_order().iter().map(|it| it.machine).collect();
-    finish(&order, carry_out())?;
+    files.carry_out()?;
+    finish(&order, carry_out()).map_err(|why| files.take_back(why))?;
     KnownHosts::remember(&machines[0], &plan.summaries[1].node, &machines[1]);
     if let Some(witness) = machines.get(2) {
         machines[..2].iter().for_each(|node| KnownHosts::remember(node, &witness.name, witness));

@@ -4,6 +4,7 @@ use super::discovery::{self, Newcomer};
 use super::network_managers::CableSettings;
 use super::{PairOptions, first_witness, install, wiring_advice};
 use crate::console::{localized, say};
+use crate::file_plan::{FileChoice, FilePlan};
 use crate::init_system::{InitAction, LatidoService};
 use crate::initial_config::ConfigTemplate;
 use crate::members::WITNESS_TOML;
@@ -284,14 +285,25 @@ impl<'a> PairPlan<'a> {
         surveys.get(2).map_or(Ok(()), |survey| self.add_witness(survey, &key))
     }
 
+    /// The node that is in service, if the other one is a new machine.
+    fn survivor(&self) -> Option<usize> {
+        self.source.filter(|source| {
+            let member = &self.machines[*source];
+            self.machines[1 - source].config.is_none() && (member.enabled || member.running)
+        })
+    }
+
+    /// The services' files that a new machine gets from the survivor.
+    pub(super) fn service_files(&self) -> Result<FilePlan<'a>, String> {
+        let nodes = self.survivor().into_iter().flat_map(|source| [source, 1 - source]);
+        let nodes = nodes.map(|index| (self.machines[index].machine, self.draft(index)));
+        FilePlan::new(nodes.collect(), FileChoice::NewMachine)
+    }
+
     /// Marks a replacement machine in a pair that is in service, so that groups fail back to it
     /// only on request. It has not yet proved that it can serve them.
     fn mark_replacement(&mut self) -> Result<(), String> {
-        let Some(source) = self.source else { return Ok(()) };
-        let member = &self.machines[source];
-        if self.machines[1 - source].config.is_some() || !member.enabled && !member.running {
-            return Ok(());
-        }
+        let Some(source) = self.survivor() else { return Ok(()) };
         let groups: String =
             self.summaries[source].checks.iter().map(|it| format!("{}\n", it.0)).collect();
         let path = format!("{STATE_DIR}/{}", latido_node::run_dir::REPLACEMENT_FILE);

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind, Read};
 use std::os::fd::AsRawFd;
-use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 /// A file's path, and the root that it was found under. Links are followed only up to the root.
@@ -30,7 +30,7 @@ pub(crate) struct CarriedFile {
     contents: String,
     is_link: bool,
     access: FileAccess,
-    /// Those of the directories from the root down, for a node that lacks them.
+    /// Those of the directories above it, the nearest first, for a node that lacks them.
     directories: Vec<FileAccess>,
 }
 
@@ -48,10 +48,14 @@ impl CarriedFile {
         from_hex(&self.contents).unwrap_or_default()
     }
 
-    /// Its text, if every user of its machine may read it.
+    /// Whether every user of its machine may read it.
+    fn is_public(&self) -> bool {
+        self.access.mode & 0o004 != 0 && self.directories.iter().all(|it| it.mode & 0o001 != 0)
+    }
+
+    /// Its text, unless that may be secret.
     pub(crate) fn public_text(&self) -> Option<String> {
-        let is_open = self.directories.iter().all(|it| it.mode & 0o001 != 0);
-        String::from_utf8(self.bytes()).ok().filter(|_| is_open && self.access.mode & 0o004 != 0)
+        String::from_utf8(self.bytes()).ok().filter(|_| self.is_public())
     }
 }
 
@@ -91,6 +95,9 @@ pub(super) fn settle(draft: &ConfigDraft, files: &[(String, u32)]) -> Result<(),
     let ((config, me), (_, mut baseline)) = (draft.load()?, list(draft)?);
     files.iter().for_each(|(path, checksum)| baseline.settle(path, *checksum));
     let file = baseline_file(&config, me);
+    if file.load().as_ref() == Some(&baseline) {
+        return Ok(());
+    }
     let path = file.path().display();
     file.write(&baseline).map_err(|error| format!("cannot write {path}: {error}"))
 }
@@ -100,27 +107,32 @@ fn baseline_file(config: &NodeConfig, me: usize) -> StateFile<FileBaseline> {
 }
 
 impl RootedPath {
-    /// Opens the directories down to the file, and returns them with a path to it that passes no
-    /// link. Creates those that are missing, if `create` describes them.
+    /// Opens the directories from `/` down to the file, and returns them with a path to it that
+    /// passes no link. Creates those that are missing, if `create` describes them.
     fn descend(&self, create: &[FileAccess]) -> io::Result<(Vec<File>, PathBuf)> {
-        let root = latido_driver::resolved(self.root.as_ref());
-        let below = Path::new(&self.path).strip_prefix(&self.root).map_err(io::Error::other)?;
-        let (Some(above), Some(name)) = (root.parent(), root.file_name()) else {
-            return Err(ErrorKind::InvalidInput.into());
-        };
-        if !create.is_empty() {
-            fs::create_dir_all(above)?;
+        let root = Path::new(&self.root);
+        if self.path == self.root && root.is_symlink() {
+            let why = "it is a link; list the directory that has both it and its target in `add`";
+            return Err(io::Error::other(why));
         }
+        let below = Path::new(&self.path).strip_prefix(root).map_err(io::Error::other)?;
+        let whole = latido_driver::resolved(root).join(below);
+        let mut names = Vec::from_iter(whole.iter().skip(1));
+        let name = names.pop().ok_or(ErrorKind::InvalidInput)?;
         let within = |dir: &File| PathBuf::from(format!("/proc/self/fd/{}", dir.as_raw_fd()));
-        let mut dirs = vec![File::open(above)?];
-        let mut path = within(&dirs[0]).join(name);
-        for next in below {
-            let is_new = create.get(dirs.len()).filter(|_| fs::create_dir(&path).is_ok());
+        let mut dirs = vec![File::open("/")?];
+        for (depth, next) in names.iter().enumerate() {
+            let path = within(&dirs[depth]).join(next);
+            let access = create.get(names.len() - 1 - depth);
+            let is_new = access.filter(|_| fs::DirBuilder::new().mode(0o700).create(&path).is_ok());
             let dir = open(&path, OFlags::DIRECTORY)?;
-            is_new.map(|access| access.give_to(&dir)).transpose()?;
-            path = within(&dir).join(next);
+            if let Some(access) = is_new {
+                access.give_to(&dir).inspect_err(|_| _ = fs::remove_dir(&path))?;
+                dirs[depth].sync_all()?;
+            }
             dirs.push(dir);
         }
+        let path = within(&dirs[names.len()]).join(name);
         Ok((dirs, path))
     }
 
@@ -140,7 +152,7 @@ impl RootedPath {
                 }
                 file.take(CONTENTS_MAX).read_to_end(&mut bytes)?;
             }
-            let directories = dirs.iter().map(|dir| Ok(FileAccess::of(&dir.metadata()?)));
+            let directories = dirs.iter().rev().map(|dir| Ok(FileAccess::of(&dir.metadata()?)));
             Ok(CarriedFile {
                 contents: to_hex(&bytes),
                 is_link: metadata.is_symlink(),
@@ -168,12 +180,18 @@ impl RootedPath {
                     fs::rename(new, &path)?;
                 }
                 Some(file) => {
+                    let is_open = |dir: &File| dir.metadata().is_ok_and(|it| it.mode() & 1 != 0);
+                    let is_readable = file.access.mode & 0o004 != 0 && dirs.iter().all(is_open);
+                    if is_readable && !file.is_public() {
+                        let why = "every user could read it here: `chmod o-x` its directory";
+                        return Err(io::Error::other(why));
+                    }
                     let new = NewFile::write(&path, &file.bytes(), 0o600)?;
                     file.access.give_to(new.file())?;
                     new.replace(Durability::PowerCut)?;
                 }
             }
-            dirs.iter().try_for_each(File::sync_all)
+            dirs.last().map_or(Ok(()), File::sync_all)
         };
         match replace() {
             Err(error) if file.is_none() && error.kind() == ErrorKind::NotFound => Ok(()),
@@ -214,5 +232,32 @@ mod tests {
         assert_eq!(at("root/link").read().expect("read").expect("a link").bytes(), b"../outside");
         at("root/new/file").replace(file.as_ref()).expect("written");
         assert_eq!(fs::read(dir.join("root/new/file")).expect("there"), b"ours");
+    }
+
+    #[test]
+    fn a_file_in_a_private_directory_stays_private() {
+        let dir = TempDir::new();
+        let at = |path: &str| {
+            let path = dir.join(path).display().to_string();
+            RootedPath { root: path.clone(), path }
+        };
+        let chmod = |path: &str, mode| {
+            fs::set_permissions(dir.join(path), fs::Permissions::from_mode(mode)).expect("changed");
+        };
+        fs::create_dir_all(dir.join("home/stack")).expect("created");
+        fs::write(dir.join("home/stack/.env"), "PASSWORD=x").expect("written");
+        [("", 0o755), ("home", 0o700), ("home/stack", 0o755), ("home/stack/.env", 0o644)]
+            .into_iter()
+            .for_each(|(path, mode)| chmod(path, mode));
+        let file = at("home/stack/.env").read().expect("read").expect("there");
+        assert_eq!(file.public_text(), None);
+        at("new/stack/.env").replace(Some(&file)).expect("written");
+        assert_eq!(dir.join("new").metadata().expect("there").mode() & 0o777, 0o700);
+        chmod("new", 0o755);
+        let is_open = dir.ancestors().all(|it| it.metadata().is_ok_and(|it| it.mode() & 1 != 0));
+        assert_eq!(at("new/stack/.env").replace(Some(&file)).is_err(), is_open);
+
+        std::os::unix::fs::symlink("home/stack/.env", dir.join("live")).expect("linked");
+        assert!(at("live").replace(Some(&file)).is_err(), "a named link is not written through");
     }
 }

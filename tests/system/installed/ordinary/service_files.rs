@@ -1,9 +1,15 @@
 //! Edits to a service's files on one node, and `latido apply`.
 use super::site::WebSite;
-use crate::installed::lan::FILE;
+use crate::installed::lan::{FILE, PI};
+use crate::installed::machine::Machine;
+use serde_json::{Value, json};
 
 const DEFAULT: &str = "/etc/nginx/sites-available/default";
 const SHOP: &str = "/etc/nginx/sites-enabled/shop";
+
+fn applied(node: &Machine) -> Value {
+    serde_json::from_str(&node.succeeds("latido apply --json 2>/dev/null")).expect("JSON")
+}
 
 #[test]
 fn an_edit_on_one_node_is_a_problem_until_apply_has_carried_it() {
@@ -32,7 +38,7 @@ fn an_edit_on_one_node_is_a_problem_until_apply_has_carried_it() {
     assert_eq!(pi.does(listing), laptop.does(listing));
     assert_eq!(pi.does(&format!("cat /var/lib/latido/previous-files{DEFAULT}")), old);
     site.until_all_is_well();
-    assert!(laptop.succeeds("latido apply").contains("nothing to do"));
+    assert_eq!(applied(laptop)["changed"], false);
     let events = laptop.does("latido events");
     assert_eq!(events.matches("ana applied changes to /etc/nginx/").count(), 1, "{events}");
 
@@ -40,7 +46,10 @@ fn an_edit_on_one_node_is_a_problem_until_apply_has_carried_it() {
     let good = pi.does(&format!("cat {SHOP}"));
     let bad = "server { listen 192.168.0.2:81; }\n";
     laptop.write("/etc/nginx/sites-available/shop", bad);
+    laptop.does("cp /lib/systemd/system/nginx.service /etc/systemd/system/");
     laptop.fails("latido apply --drill", "old services' files again");
+    pi.does("test ! -e /etc/systemd/system/nginx.service");
+    laptop.does("rm /etc/systemd/system/nginx.service");
     assert_eq!([pi, laptop].map(|node| node.does(&format!("cat {SHOP}"))), [&*good, bad]);
     site.until_status(0, 1, "laptop has changed /etc/nginx/sites-available/shop");
 
@@ -72,6 +81,23 @@ fn apply_supplies_what_the_new_file_needs() {
     assert_eq!(pi.does(carried), laptop.does(carried));
     assert_eq!(pi.does("cat /etc/own/name"), "pi\n");
     laptop.does("touch /etc/nginx/cache.db");
-    assert!(laptop.succeeds("latido apply").contains("nothing to do"));
+    laptop.does("echo open-sesame-12 | latido page user add ana");
+    let outcome = applied(laptop);
+    assert!(outcome["changed"] == true && outcome["files"] == json!(["/etc/latido/users"]));
+    assert_eq!(pi.does(carried), laptop.does(carried));
     site.until_all_is_well();
+}
+
+#[test]
+fn a_replacement_gets_the_survivors_files() {
+    let mut site = WebSite::new();
+    drop(site.lan.cut_power(PI, site.nodes[1].take().expect("it is on")));
+    site.node(0).does("echo '# ours' >/etc/nginx/conf.d/shop.conf; rm /etc/nginx/win-utf");
+    site.nodes[1] = Some(site.lan.install(PI));
+    let (laptop, pi) = (site.node(0), site.node(1));
+    let said = laptop.succeeds("ssh-keygen -R pi; latido pair ana@pi --yes");
+    assert!(said.contains("pi: create /etc/nginx/conf.d/shop.conf"), "{said}");
+    pi.does("grep ours /etc/nginx/conf.d/shop.conf && test ! -e /etc/nginx/win-utf");
+    site.until_all_is_well();
+    assert_eq!(applied(laptop)["changed"], false);
 }

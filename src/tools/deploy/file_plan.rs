@@ -1,11 +1,10 @@
-//! The services' files that `latido apply` copies from this node to the others.
-use super::{ApplyOptions, ApplyTarget};
+//! The services' files that `latido apply` and `latido pair` copy from one node to the others.
 use crate::console::{localized, say};
-use crate::remote::{AgentSession, CarriedFile, FileContents, RootedPath};
+use crate::remote::{AgentSession, CarriedFile, ConfigDraft, FileContents, RootedPath};
 use latido_messages::{Message, msg};
 use latido_resource::service_files::{ABSENT, FileBaseline, FileRoot, FileScan, FileVerdict};
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Where a node keeps the version that was last replaced, under the file's own path.
 const PREVIOUS: &str = "/var/lib/latido/previous-files";
@@ -14,7 +13,7 @@ const PREVIOUS: &str = "/var/lib/latido/previous-files";
 struct FileCopy<'a> {
     machine: &'a AgentSession,
     place: RootedPath,
-    group: Option<String>,
+    groups: BTreeSet<String>,
     /// The configuration names it, and that node lacks it.
     is_needed: bool,
     /// The checksum of this node's version.
@@ -24,51 +23,59 @@ struct FileCopy<'a> {
     new: Option<CarriedFile>,
 }
 
+/// The files that are copied besides those that the first node has changed.
+#[derive(Clone, Copy)]
+pub(crate) enum FileChoice<'a> {
+    /// Those at or below these paths.
+    Paths(&'a [PathBuf]),
+    /// All whose packages agree, for a new machine.
+    NewMachine,
+}
+
+/// A node, and the configuration as it will read it.
+pub(crate) type DraftedNode<'a> = (&'a AgentSession, ConfigDraft);
+
 /// What is to be copied.
 #[derive(Default)]
-pub(super) struct FilePlan<'a> {
+pub(crate) struct FilePlan<'a> {
+    nodes: Vec<DraftedNode<'a>>,
     copies: Vec<FileCopy<'a>>,
     /// The differences that remain a problem, each with its fix.
-    pub(super) refused: Vec<Message>,
+    pub(crate) refused: Vec<Message>,
 }
 
 type NodeFiles = (FileScan, FileBaseline);
 
 impl<'a> FilePlan<'a> {
-    /// Compares this node, which is the first, with the others. Lists the files that stay.
-    pub(super) fn new(
-        targets: &[ApplyTarget<'a>],
-        new: &FileContents,
-        args: &ApplyOptions,
-    ) -> Result<Self, String> {
-        let list = |target: &ApplyTarget<'_>| target.machine.service_files(target.draft(new));
-        let (mut plan, local) = (FilePlan::default(), targets[0].machine);
-        let Some(ours) = list(&targets[0])? else { return Ok(plan) };
-        let chosen = args.copy.iter().map(|path| std::path::absolute(path).unwrap_or_default());
-        let chosen = Vec::from_iter(chosen);
+    /// Compares the first node with the others. Lists the files that stay.
+    pub(crate) fn new(nodes: Vec<DraftedNode<'a>>, choice: FileChoice<'_>) -> Result<Self, String> {
+        let mut plan = FilePlan::default();
+        let Some(((local, draft), others)) = nodes.split_first() else { return Ok(plan) };
+        let Some(ours) = local.service_files(draft.clone())? else { return Ok(plan) };
         let is_compared = |path: &Path| {
             ours.0.root_of(&path.to_string_lossy()).is_some()
                 || ours.0.roots.iter().any(|root| Path::new(&root.path).starts_with(path))
         };
-        if let Some(path) = chosen.iter().find(|path| !is_compared(path)) {
+        if let FileChoice::Paths(paths) = choice
+            && let Some(path) = paths.iter().find(|path| !is_compared(path))
+        {
             return Err(localized(msg!(files_not_compared, path)));
         }
-        let is_chosen = |path: &str| chosen.iter().any(|it| Path::new(path).starts_with(it));
-        for target in &targets[1..] {
-            match list(target)? {
-                Some(theirs) => plan.add((local, &ours), (target.machine, &theirs), &is_chosen)?,
-                None => say(msg!(files_old_release, node = target.machine.name)),
+        for (machine, draft) in others {
+            match machine.service_files(draft.clone())? {
+                Some(theirs) => plan.add((local, &ours), (machine, &theirs), choice),
+                None => say(msg!(files_old_release, node = machine.name)),
             }
         }
-        Ok(plan)
+        Ok(FilePlan { nodes, ..plan })
     }
 
     fn add(
         &mut self,
         (local, ours): (&AgentSession, &NodeFiles),
         (machine, theirs): (&'a AgentSession, &NodeFiles),
-        is_chosen: &dyn Fn(&str) -> bool,
-    ) -> Result<(), String> {
+        choice: FileChoice<'_>,
+    ) {
         let (node, mut own) = (&machine.name, Vec::new());
         for path in &ours.1.paths(&ours.0) | &theirs.1.paths(&theirs.0) {
             let look = |(scan, baseline): &NodeFiles| -> Option<(FileRoot, _)> {
@@ -77,10 +84,17 @@ impl<'a> FilePlan<'a> {
             let (Some((root, here)), Some((their_root, there))) = (look(ours), look(theirs)) else {
                 continue;
             };
-            let is_needed = root.is_named && there.now == ABSENT;
-            let refusal = match here.against(there) {
-                FileVerdict::Equal => continue,
-                _ if is_chosen(path) => None,
+            let is_needed = root.named.contains(path) && there.now == ABSENT;
+            let is_below = |dir: &PathBuf| Path::new(path).starts_with(dir);
+            let verdict = match (here.against(there), choice) {
+                (FileVerdict::Equal, _) => continue,
+                // `pair` writes these itself.
+                (_, FileChoice::NewMachine) if path.starts_with("/etc/latido/") => continue,
+                (_, FileChoice::NewMachine) => FileVerdict::ChangedHere,
+                (verdict, FileChoice::Paths(_)) => verdict,
+            };
+            let refusal = match verdict {
+                _ if matches!(choice, FileChoice::Paths(all) if all.iter().any(is_below)) => None,
                 FileVerdict::OfMachine if !is_needed => {
                     own.push(path.clone());
                     continue;
@@ -89,19 +103,20 @@ impl<'a> FilePlan<'a> {
                 FileVerdict::ChangedOnBoth => Some(msg!(files_changed_on_both, files = path)),
                 _ if root.release != their_root.release => {
                     let [here, there] = [&root, &their_root].map(|it| it.release.clone());
-                    Some(msg!(files_other_release, path, node, here, there))
+                    let (path, source) = (&root.path, &local.name);
+                    Some(msg!(files_other_release, path, source, node, here, there))
                 }
-                FileVerdict::ChangedHere | FileVerdict::OfMachine => None,
+                _ => None,
             };
             if let Some(why) = refusal {
-                self.refused.push(why);
+                self.refused.extend(Some(why).filter(|why| !self.refused.contains(why)));
                 continue;
             }
             let place = RootedPath { root: root.path, path: path.clone() };
             match (machine.service_file(&place), local.service_file(&place)) {
                 (Ok(old), Ok(new)) => {
-                    let (group, checksum) = (root.group, here.now);
-                    let copy = FileCopy { machine, place, group, is_needed, checksum, old, new };
+                    let (groups, checksum) = (root.groups, here.now);
+                    let copy = FileCopy { machine, place, groups, is_needed, checksum, old, new };
                     self.copies.push(copy);
                 }
                 (Err(why), _) | (_, Err(why)) => self.refused.push(msg!(files_by_hand, why)),
@@ -111,30 +126,29 @@ impl<'a> FilePlan<'a> {
             let more = own.split_off(own.len().min(10)).len();
             say(msg!(files_of_machine, node, files = own, more));
         }
-        Ok(())
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.copies.is_empty()
     }
 
     /// Whether a node lacks a file that the configuration names, and would fail its checks.
-    pub(super) fn supplies_named(&self) -> bool {
+    pub(crate) fn supplies_named(&self) -> bool {
         self.copies.iter().any(|copy| copy.is_needed)
     }
 
     /// The paths that are copied.
-    pub(super) fn paths(&self) -> BTreeSet<String> {
+    pub(crate) fn paths(&self) -> BTreeSet<String> {
         self.copies.iter().map(|copy| copy.place.path.clone()).collect()
     }
 
     /// The groups whose files are copied.
-    pub(super) fn groups(&self) -> BTreeSet<String> {
-        self.copies.iter().filter_map(|copy| copy.group.clone()).collect()
+    pub(crate) fn groups(&self) -> BTreeSet<String> {
+        self.copies.iter().flat_map(|copy| copy.groups.clone()).collect()
     }
 
     /// Prints each difference. The contents of a file that not everyone may read are left out.
-    pub(super) fn show(&self) {
+    pub(crate) fn show(&self) {
         for FileCopy { machine, place, old, new, .. } in &self.copies {
             let action = match (old, new) {
                 (None, _) => "create",
@@ -146,17 +160,19 @@ impl<'a> FilePlan<'a> {
                 Some(file) => file.public_text(),
                 None => Some(String::new()),
             };
-            if let Some((old, new)) = text(old).zip(text(new)).filter(|(old, new)| old != new) {
+            let texts = text(old).zip(new.as_ref().and_then(CarriedFile::public_text));
+            if let Some((old, new)) = texts.filter(|(old, new)| old != new) {
                 let diff = similar::TextDiff::from_lines(&old, &new);
                 let diff = diff.unified_diff().missing_newline_hint(false).to_string();
                 let lines = diff.lines().map(|line| line.replace('\t', "    "));
                 lines.for_each(|line| say(latido_messages::printable(&line).to_string().into()));
             }
         }
+        self.refused.iter().for_each(|why| say(msg!(files_refused, why)));
     }
 
     /// Copies all files, or none.
-    pub(super) fn carry_out(&self) -> Result<(), String> {
+    pub(crate) fn carry_out(&self) -> Result<(), String> {
         let copy = |FileCopy { machine, place, old, new, .. }: &FileCopy<'_>| {
             if let Some(old) = old {
                 let kept = FileContents { bytes: old.bytes(), mode: 0o600 };
@@ -169,32 +185,30 @@ impl<'a> FilePlan<'a> {
         copied.map_err(|why| self.take_back(why))
     }
 
-    /// Makes the copies the baseline, so that the next edit counts as this node's alone. Where
-    /// only some nodes needed a file, the daemons decide.
-    pub(super) fn settle(
-        &self,
-        targets: &[ApplyTarget<'_>],
-        new: &FileContents,
-    ) -> Result<(), String> {
+    /// Moves the baselines, so that the next edit counts as one node's alone. If some node
+    /// `lacks` the copies, the daemons decide about those.
+    pub(crate) fn settle(&self, lacks: bool) -> Result<(), String> {
         let is_everywhere = |copy: &&FileCopy<'_>| {
             let same = self.copies.iter().filter(|it| it.place.path == copy.place.path);
-            same.count() == targets.len() - 1
+            !lacks && same.count() == self.nodes.len() - 1
         };
         let shared = self.copies.iter().filter(is_everywhere);
         let files = Vec::from_iter(shared.map(|it| (it.place.path.clone(), it.checksum)));
-        let settle =
-            |it: &ApplyTarget<'_>| it.machine.settle_service_files(it.draft(new), files.clone());
-        targets.iter().filter(|_| !files.is_empty()).try_for_each(settle)
+        let settle = |(machine, draft): &DraftedNode<'_>| {
+            machine.settle_service_files(draft.clone(), files.clone())
+        };
+        self.nodes.iter().try_for_each(settle)
     }
 
-    /// Like [`Self::take_back`], after a drill. The configuration stays, so what it names does too.
-    pub(super) fn take_back_for_groups(&mut self, why: String) -> String {
-        self.copies.retain(|copy| copy.group.is_some() && !copy.is_needed);
+    /// Like [`Self::take_back`], for the groups' files after a drill. If the configuration
+    /// `is_new`, what it needs stays with it.
+    pub(crate) fn take_back_for_groups(&mut self, why: String, is_new: bool) -> String {
+        self.copies.retain(|copy| !(copy.groups.is_empty() || copy.is_needed && is_new));
         self.take_back(why)
     }
 
     /// Gives the other nodes their old files again, and adds the outcome to the error `why`.
-    pub(super) fn take_back(&self, why: String) -> String {
+    pub(crate) fn take_back(&self, why: String) -> String {
         if self.is_empty() {
             return why;
         }
