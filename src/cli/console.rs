@@ -2,6 +2,7 @@
 use latido_deploy::Console;
 use latido_messages::{Language, Message};
 use latido_platform::{signal, terminal};
+use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 static IS_OUTPUT_JSON: AtomicBool = AtomicBool::new(false);
@@ -20,7 +21,7 @@ impl Console for TerminalConsole {
 
     fn progress(&self, line: &str) {
         match IS_OUTPUT_JSON.load(Ordering::Relaxed) {
-            true => terminal::complain(line),
+            true => _ = writeln!(std::io::stderr(), "{line}"),
             false => _ = terminal::show(&format!("{line}\n")),
         }
     }

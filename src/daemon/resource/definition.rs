@@ -96,7 +96,7 @@ impl ResourceDefinition {
         self.files.iter().cloned().chain(units).collect()
     }
 
-    /// Where its unit is configured: by custom, by drop-ins, and by `EnvironmentFile`.
+    /// Where its unit is configured: by custom, and by drop-ins.
     pub(crate) fn settings(&self) -> Vec<PathBuf> {
         let mut found = Vec::new();
         for unit in &self.units {
@@ -105,6 +105,12 @@ impl ResourceDefinition {
             found.extend(["/etc", "/etc/default"].map(|dir| Path::new(dir).join(name)));
             found.push(Path::new(UNIT_DIRS[0]).join(format!("{unit}.d")));
         }
+        found
+    }
+
+    /// The files that its unit names with `EnvironmentFile`.
+    pub(crate) fn environment_files(&self) -> Vec<PathBuf> {
+        let mut found = Vec::new();
         for file in self.files().iter().filter(|file| !self.files.contains(file)) {
             let text = std::fs::read_to_string(file).unwrap_or_default();
             let named = text.lines().filter_map(|it| it.trim().strip_prefix("EnvironmentFile="));

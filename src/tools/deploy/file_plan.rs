@@ -1,13 +1,12 @@
 //! The services' files that `latido apply` and `latido pair` copy from one node to the others.
 use crate::console::{localized, say};
-use crate::remote::{AgentSession, CarriedFile, ConfigDraft, FileContents, RootedPath};
+use crate::remote::{
+    AgentSession, CarriedFile, CarriedState, ConfigDraft, PREVIOUS_FILES, RootedPath,
+};
 use latido_messages::{Message, msg};
 use latido_resource::service_files::{ABSENT, FileBaseline, FileRoot, FileScan, FileVerdict};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-
-/// Where a node keeps the version that was last replaced, under the file's own path.
-const PREVIOUS: &str = "/var/lib/latido/previous-files";
 
 /// One file for one node.
 struct FileCopy<'a> {
@@ -18,9 +17,9 @@ struct FileCopy<'a> {
     is_needed: bool,
     /// The checksum of this node's version.
     checksum: u32,
-    /// That node's version and this node's; `None` does not exist.
-    old: Option<CarriedFile>,
-    new: Option<CarriedFile>,
+    /// That node's version and this node's.
+    old: CarriedState,
+    new: CarriedState,
 }
 
 /// The files that are copied besides those that the first node has changed.
@@ -51,7 +50,7 @@ impl<'a> FilePlan<'a> {
     pub(crate) fn new(nodes: Vec<DraftedNode<'a>>, choice: FileChoice<'_>) -> Result<Self, String> {
         let mut plan = FilePlan::default();
         let Some(((local, draft), others)) = nodes.split_first() else { return Ok(plan) };
-        let Some(ours) = local.service_files(draft.clone())? else { return Ok(plan) };
+        let Some(ours) = local.service_files(draft.clone(), Vec::new())? else { return Ok(plan) };
         let is_compared = |path: &Path| {
             ours.0.root_of(&path.to_string_lossy()).is_some()
                 || ours.0.roots.iter().any(|root| Path::new(&root.path).starts_with(path))
@@ -62,11 +61,13 @@ impl<'a> FilePlan<'a> {
             return Err(localized(msg!(files_not_compared, path)));
         }
         for (machine, draft) in others {
-            match machine.service_files(draft.clone())? {
+            match machine.service_files(draft.clone(), ours.0.roots.clone())? {
                 Some(theirs) => plan.add((local, &ours), (machine, &theirs), choice),
                 None => say(msg!(files_old_release, node = machine.name)),
             }
         }
+        // Removals first: a file may take the place of a directory, or the reverse.
+        plan.copies.sort_by_key(|copy| copy.new.file().is_some());
         Ok(FilePlan { nodes, ..plan })
     }
 
@@ -115,6 +116,10 @@ impl<'a> FilePlan<'a> {
             let place = RootedPath { root: root.path, path: path.clone() };
             match (machine.service_file(&place), local.service_file(&place)) {
                 (Ok(old), Ok(new)) => {
+                    if let Some((kind, account)) = new.file().and_then(|it| lacks(machine, it)) {
+                        self.refused.push(msg!(files_no_owner, path, node, kind, account));
+                        continue;
+                    }
                     let (groups, checksum) = (root.groups, here.now);
                     let copy = FileCopy { machine, place, groups, is_needed, checksum, old, new };
                     self.copies.push(copy);
@@ -150,17 +155,14 @@ impl<'a> FilePlan<'a> {
     /// Prints each difference. The contents of a file that not everyone may read are left out.
     pub(crate) fn show(&self) {
         for FileCopy { machine, place, old, new, .. } in &self.copies {
-            let action = match (old, new) {
+            let action = match (old.file(), new.file()) {
                 (None, _) => "create",
                 (_, None) => "remove",
                 _ => "replace",
             };
             say(msg!(files_planned, node = machine.name, action, path = place.path));
-            let text = |file: &Option<CarriedFile>| match file {
-                Some(file) => file.public_text(),
-                None => Some(String::new()),
-            };
-            let texts = text(old).zip(new.as_ref().and_then(CarriedFile::public_text));
+            let old = old.file().map_or(Some(String::new()), CarriedFile::public_text);
+            let texts = old.zip(new.file().and_then(CarriedFile::public_text));
             if let Some((old, new)) = texts.filter(|(old, new)| old != new) {
                 let diff = similar::TextDiff::from_lines(&old, &new);
                 let diff = diff.unified_diff().missing_newline_hint(false).to_string();
@@ -171,18 +173,19 @@ impl<'a> FilePlan<'a> {
         self.refused.iter().for_each(|why| say(msg!(files_refused, why)));
     }
 
-    /// Copies all files, or none.
+    /// Copies all files, or none. The end of a connection undoes that, until [`Self::keep`].
     pub(crate) fn carry_out(&self) -> Result<(), String> {
-        let copy = |FileCopy { machine, place, old, new, .. }: &FileCopy<'_>| {
-            if let Some(old) = old {
-                let kept = FileContents { bytes: old.bytes(), mode: 0o600 };
-                machine.write(&format!("{PREVIOUS}{}", place.path), &kept)?;
-                machine.commit()?;
-            }
-            machine.replace_service_file(place, new.as_ref())
-        };
+        let copy = |it: &FileCopy<'_>| it.machine.carry_service_file(&it.place, &it.new, true);
         let copied = self.copies.iter().try_for_each(copy).and_then(|()| self.reload_units());
         copied.map_err(|why| self.take_back(why))
+    }
+
+    pub(crate) fn keep(&self) -> Result<(), String> {
+        let gets_files = |machine: &&AgentSession| {
+            self.copies.iter().any(|copy| copy.machine.name == machine.name)
+        };
+        let machines = self.nodes.iter().map(|node| node.0);
+        machines.filter(gets_files).try_for_each(AgentSession::keep_service_files)
     }
 
     /// Moves the baselines, so that the next edit counts as one node's alone. If some node
@@ -212,13 +215,13 @@ impl<'a> FilePlan<'a> {
         if self.is_empty() {
             return why;
         }
-        let restore =
-            |it: &FileCopy<'_>| it.machine.replace_service_file(&it.place, it.old.as_ref());
-        let mut errors = Vec::from_iter(self.copies.iter().filter_map(|it| restore(it).err()));
-        errors.extend(self.reload_units().err());
+        let restore = |it: &FileCopy<'_>| it.machine.carry_service_file(&it.place, &it.old, false);
+        let copies = self.copies.iter().rev();
+        let mut errors = Vec::from_iter(copies.filter_map(|it| restore(it).err()));
+        errors.extend(self.keep().and(self.reload_units()).err());
         let outcome = match errors.first() {
             None => msg!(files_taken_back),
-            Some(error) => msg!(files_not_taken_back, error, directory = PREVIOUS),
+            Some(error) => msg!(files_not_taken_back, error, directory = PREVIOUS_FILES),
         };
         format!("{why}\n{}", localized(outcome))
     }
@@ -229,4 +232,12 @@ impl<'a> FilePlan<'a> {
         machines.dedup_by_key(|machine| machine.name.clone());
         machines.iter().try_for_each(|machine| machine.systemctl(&["daemon-reload"]).map(drop))
     }
+}
+
+/// The user or the group of `file` that a machine does not have.
+fn lacks<'f>(machine: &AgentSession, file: &'f CarriedFile) -> Option<(&'static str, &'f String)> {
+    let (user, group) = file.owner()?;
+    [("passwd", user), ("group", group)].into_iter().find(|(database, name)| {
+        *name != "root" && machine.test(&["getent", database, name]).is_ok_and(|it| !it.success)
+    })
 }

@@ -14,6 +14,10 @@ files-other-release = { $path } is not copied, because { $source } has { $here -
         [none] no package for it
        *[other] { $there }
     }: install the same release on both, then run `latido apply --copy { $path }` on { $source }
+files-no-owner = { $path } is not copied, because { $node } lacks its owner: run `sudo { $kind ->
+        [group] groupadd
+       *[passwd] useradd
+    } --system { $account }` there, then `latido apply --copy { $path }`
 files-by-hand = { $why }: copy it by hand
 files-not-compared = --copy { $path }: that is no file of a service; list it in `add` in [service_files]
 files-old-release = { $node }: its Latido cannot compare services' files: `latido upgrade` gives all nodes the same version

@@ -14,6 +14,10 @@ files-other-release = { $path } no se copia, porque { $source } { $here ->
         [none] no tiene su paquete
        *[other] tiene { $there }
     }: instale la misma versión en ambos, y ejecute `latido apply --copy { $path }` en { $source }
+files-no-owner = { $path } no se copia, porque en { $node } no existe su propietario: ejecute allí `sudo { $kind ->
+        [group] groupadd
+       *[passwd] useradd
+    } --system { $account }`, y luego `latido apply --copy { $path }`
 files-by-hand = { $why }: cópielo a mano
 files-not-compared = --copy { $path }: no es un archivo de un servicio; inclúyalo en `add` en [service_files]
 files-old-release = { $node }: su Latido no puede comparar los archivos de los servicios: `latido upgrade` da a todos los

@@ -6,7 +6,8 @@ use latido_config::{NodeConfig, StateFile, name_hash};
 use latido_messages::{Message, msg};
 use latido_node::run_dir::AGENT_LOCK;
 use latido_resource::service_files::{
-    FILES_MAX, FileBaseline, FileChecksums, FileScan, FileScanner, FileVerdict, RootSearch,
+    FILES_MAX, FileBaseline, FileChecksums, FileRoot, FileScan, FileScanner, FileVerdict,
+    RootSearch,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
@@ -33,6 +34,8 @@ pub(crate) struct ServiceFileWatch {
     /// What is known of each changed file.
     pending: BTreeMap<String, PendingChange>,
     search: RootSearch,
+    /// Apart from `scan`, because a scan may be discarded.
+    roots: Vec<FileRoot>,
     scanner: FileScanner,
     scan: FileScan,
     /// When the list of installed packages last changed.
@@ -73,6 +76,7 @@ impl ServiceFileWatch {
             read_as: None,
             pending: BTreeMap::new(),
             search: RootSearch::default(),
+            roots: Vec::new(),
             scanner: FileScanner::default(),
             scan: FileScan::default(),
             packages: packages_stamp(),
@@ -129,11 +133,10 @@ impl ServiceFileWatch {
         if is_due {
             (self.search, self.next_search) = (RootSearch::default(), Instant::now() + SEARCH);
         }
-        let roots = match is_due || self.has_changed {
-            true => self.search.roots(config, me),
-            false => self.scan.roots.clone(),
-        };
-        self.scanner.scan(config, roots)
+        if is_due || std::mem::take(&mut self.has_changed) {
+            self.roots = self.search.roots(config, me, Vec::new());
+        }
+        self.scanner.scan(config, self.roots.clone())
     }
 
     fn take(&mut self, scan: FileScan) {

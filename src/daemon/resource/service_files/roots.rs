@@ -15,7 +15,7 @@ pub struct FileRoot {
     pub path: String,
     /// The groups that use it.
     pub groups: BTreeSet<String>,
-    /// The files there that `latido.toml` names, so that a node cannot do without them.
+    /// The files there that `latido.toml` or a unit names, so that a node cannot do without them.
     pub named: BTreeSet<String>,
     /// The package of its service, with the upstream version.
     pub release: Option<String>,
@@ -30,7 +30,14 @@ pub struct RootSearch(BTreeMap<String, Option<PackageRoots>>);
 
 impl RootSearch {
     /// The roots of the node with this index, none below another. May block for seconds.
-    pub fn roots(&mut self, config: &NodeConfig, me: usize) -> Vec<FileRoot> {
+    ///
+    /// `offered` are a peer's roots. Its units may name files that this node's do not name yet.
+    pub fn roots(
+        &mut self,
+        config: &NodeConfig,
+        me: usize,
+        offered: Vec<FileRoot>,
+    ) -> Vec<FileRoot> {
         let mut all: Vec<FileRoot> = Vec::new();
         let mut add =
             |path: &Path, groups: &[&String], is_named: bool, release: Option<&String>| {
@@ -55,6 +62,7 @@ impl RootSearch {
                 for path in packaged.chain(definition.settings()) {
                     add(&path, name, false, release);
                 }
+                definition.environment_files().iter().for_each(|it| add(it, name, true, release));
                 // A package brings its own unit, so one in /etc only overrides that.
                 let is_named = package.is_none();
                 definition.own_files().iter().for_each(|path| add(path, name, is_named, release));
@@ -63,7 +71,17 @@ impl RootSearch {
         config.named_files().iter().for_each(|path| add(path, &[], true, None));
         let names = Vec::from_iter(groups.iter().map(|group| &group.name));
         config.service_files.add.iter().for_each(|path| add(path.as_ref(), &names, false, None));
-        outermost(all)
+        let release = |group: &String| {
+            let mut own = all.iter().filter(|root| root.groups.contains(group));
+            own.find_map(|root| root.release.clone())
+        };
+        let needed = offered.into_iter().filter(|root| !root.named.is_empty()).filter_map(|root| {
+            let group = names.iter().find(|name| root.groups.contains(**name))?;
+            let is_same = all.iter().any(|own| own.release == root.release);
+            Some(FileRoot { release: if is_same { root.release } else { release(group) }, ..root })
+        });
+        let needed = Vec::from_iter(needed);
+        outermost([all, needed].concat())
     }
 }
 

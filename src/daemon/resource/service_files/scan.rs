@@ -174,7 +174,7 @@ mod tests {
         fs::write(&file, [text, &table].concat()).expect("written");
         let loaded = latido_config::load_draft(&file, "a");
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
-        FileScanner::default().scan(&config, RootSearch::default().roots(&config, 0))
+        FileScanner::default().scan(&config, RootSearch::default().roots(&config, 0, Vec::new()))
     }
 
     #[test]

@@ -183,6 +183,7 @@ pub fn run(args: &ApplyOptions) -> Result<ApplyOutcome, String> {
         rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Apply)
             .map_err(|why| files.take_back(why))?;
     }
+    files.keep()?;
     record(&targets, &changed);
     complete(&targets, (&new, is_new), files, args)?;
     Ok(ApplyOutcome { text: localized(msg!(apply_done, nodes = names.join(", "))), files: changed })
@@ -263,6 +264,7 @@ fn up_to_date(
     for target in targets.iter().filter(|target| target.status.is_none()) {
         say(msg!(apply_not_running, node = target.machine.name));
     }
+    args.without.iter().for_each(|node| say(msg!(apply_skipped, node)));
     let edited = targets[0].edited_path();
     if args.file.is_none() && targets[0].machine.read(&edited)?.is_some() {
         return Err(localized(msg!(apply_earlier_edits, edited)));

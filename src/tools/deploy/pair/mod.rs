@@ -108,6 +108,7 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     let order: Vec<&AgentSession> = plan.start_order().iter().map(|it| it.machine).collect();
     files.carry_out()?;
     finish(&order, carry_out()).map_err(|why| files.take_back(why))?;
+    files.keep()?;
     KnownHosts::remember(&machines[0], &plan.summaries[1].node, &machines[1]);
     if let Some(witness) = machines.get(2) {
         machines[..2].iter().for_each(|node| KnownHosts::remember(node, &witness.name, witness));

@@ -40,7 +40,8 @@ pub fn run(only_protocol: bool) -> ExitCode {
             break;
         }
     }
-    match agent.changes.roll_back() {
+    // The files first: the undoing of a reload may start a service with them.
+    match agent.service_files.roll_back().and(agent.changes.roll_back()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
             // The connection is closed, so report the error to the system log.
@@ -53,6 +54,7 @@ pub fn run(only_protocol: bool) -> ExitCode {
 #[derive(Default)]
 struct SetupAgent {
     changes: Transaction,
+    service_files: Transaction,
     lock: Option<File>,
 }
 
@@ -84,6 +86,14 @@ impl SetupAgent {
             }
             AgentRequest::Rollback => encode(&self.changes.roll_back()),
             AgentRequest::Adopt(request) => request.answer(&mut self.changes),
+            AgentRequest::ReadServiceFile(place) => encode(&place.read()),
+            AgentRequest::CarryServiceFile(place, new, keeps) => {
+                encode(&self.service_files.carry(&place, &new, keeps))
+            }
+            AgentRequest::KeepServiceFiles => {
+                self.service_files.commit();
+                done()
+            }
         }
     }
 

@@ -30,7 +30,7 @@ pub(super) use program_search::{ALL_TARGETS, belongs_to, programs_in};
 pub(super) use protocol::{FileContents, encode};
 pub(super) use queries::ChangeQuery;
 pub use queries::answer_query;
-pub(super) use service_files::{CarriedFile, RootedPath};
+pub(super) use service_files::{CarriedFile, CarriedState, PREVIOUS_FILES, RootedPath};
 pub(super) use session::{AgentSession, finish, lock_all, wait_until};
 pub(super) use shell::AgentProgram;
 pub(super) use survey::{NetworkPort, Survey, survey};

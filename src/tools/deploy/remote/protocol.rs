@@ -46,6 +46,13 @@ pub(super) enum AgentRequest {
     Commit,
     Rollback,
     Adopt(crate::adopt::AdoptRequest),
+    /// `CarriedState`. This and the next two are sent only to an agent that has listed its files.
+    ReadServiceFile(super::RootedPath),
+    /// Replaces a service's file, and saves the old one if told to. Only the end of the connection
+    /// undoes it.
+    CarryServiceFile(super::RootedPath, super::CarriedState, bool),
+    /// Makes those replacements final.
+    KeepServiceFiles,
 }
 
 /// A file's bytes and permissions.

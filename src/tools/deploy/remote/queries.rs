@@ -1,7 +1,7 @@
 //! `latido agent --query`: the questions to a machine that the agent's fixed protocol has no
 //! request for. Each is JSON on standard input, and so is the answer.
 use super::inspection::{LoadedDraft, load};
-use super::{AgentSession, CarriedFile, ConfigDraft, FileContents, RootedPath, service_files};
+use super::{AgentSession, ConfigDraft, FileContents, service_files};
 use crate::console::{localized, say};
 use latido_api::history::Record;
 use latido_api::protocol::{ControlRequest, Order};
@@ -11,7 +11,7 @@ use latido_inspect::forgotten::{FilePurpose, LastingFiles};
 use latido_inspect::guards::{GuardOccasion, Objection, ProposedChange};
 use latido_inspect::running::RunningNode;
 use latido_messages::{Message, msg};
-use latido_resource::service_files::{FileBaseline, FileScan};
+use latido_resource::service_files::{FileBaseline, FileRoot, FileScan};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -36,12 +36,8 @@ enum MachineQuery {
     Objections(ChangeQuery),
     /// `Vec<(Message, Message)>`: what a boot would undo, and the fixes.
     Forgotten { draft: Option<ConfigDraft>, purposes: Vec<FilePurpose>, more: Vec<PathBuf> },
-    /// `(FileScan, FileBaseline)`
-    ServiceFiles(ConfigDraft),
-    /// `Option<CarriedFile>`
-    ServiceFile(RootedPath),
-    /// `()`. A rollback does not undo it.
-    ReplaceServiceFile(RootedPath, Option<CarriedFile>),
+    /// `(FileScan, FileBaseline)`, also of those of another node's roots that this one needs.
+    ServiceFiles(ConfigDraft, Vec<FileRoot>),
     /// `()`: the nodes have agreed on the files with these checksums.
     SettleServiceFiles(ConfigDraft, Vec<(String, u32)>),
     /// `()`: adds an event to the history.
@@ -59,9 +55,9 @@ fn answer(runtime_dir: PathBuf, query: MachineQuery) -> Result<Value, String> {
     let running = || RunningNode::at(&runtime_dir);
     match query {
         MachineQuery::Objections(query) => Ok(json!(objections(query, running().as_ref())?)),
-        MachineQuery::ServiceFiles(draft) => Ok(json!(service_files::list(&draft)?)),
-        MachineQuery::ServiceFile(place) => Ok(json!(place.read()?)),
-        MachineQuery::ReplaceServiceFile(place, file) => Ok(json!(place.replace(file.as_ref())?)),
+        MachineQuery::ServiceFiles(draft, offered) => {
+            Ok(json!(service_files::list(&draft, offered)?))
+        }
         MachineQuery::SettleServiceFiles(draft, files) => {
             Ok(json!(service_files::settle(&draft, &files)?))
         }
@@ -105,34 +101,19 @@ impl AgentSession {
         output.lines().rev().find_map(parse).transpose().map_err(|why| self.error(&why))
     }
 
-    /// Like `query`, for a question that the machine must know.
-    fn ask<T: DeserializeOwned>(&self, query: &MachineQuery) -> Result<T, String> {
-        self.query(query)?.ok_or_else(|| self.error(&localized(msg!(apply_no_guards))))
-    }
-
     /// The new objections of the node's guards.
     pub(crate) fn objections(&self, change: ChangeQuery) -> Result<Vec<Objection>, String> {
-        self.ask(&MachineQuery::Objections(change))
+        let answer = self.query(&MachineQuery::Objections(change))?;
+        answer.ok_or_else(|| self.error(&localized(msg!(apply_no_guards))))
     }
 
     /// The services' files under this configuration; `None` for a release that compares none.
     pub(crate) fn service_files(
         &self,
         draft: ConfigDraft,
+        offered: Vec<FileRoot>,
     ) -> Result<Option<(FileScan, FileBaseline)>, String> {
-        self.query(&MachineQuery::ServiceFiles(draft))
-    }
-
-    pub(crate) fn service_file(&self, place: &RootedPath) -> Result<Option<CarriedFile>, String> {
-        self.ask(&MachineQuery::ServiceFile(place.clone()))
-    }
-
-    pub(crate) fn replace_service_file(
-        &self,
-        place: &RootedPath,
-        file: Option<&CarriedFile>,
-    ) -> Result<(), String> {
-        self.ask(&MachineQuery::ReplaceServiceFile(place.clone(), file.cloned()))
+        self.query(&MachineQuery::ServiceFiles(draft, offered))
     }
 
     pub(crate) fn settle_service_files(

@@ -3,18 +3,22 @@ use super::ConfigDraft;
 use super::agent::output_of;
 use latido_config::{Durability, NewFile, NodeConfig, StateFile};
 use latido_node::run_dir::STATE_DIR;
-use latido_platform::seal::{from_hex, to_hex};
 use latido_platform::user::User;
 use latido_resource::service_files::{
-    CONTENTS_MAX, FileBaseline, FileScan, FileScanner, RootSearch,
+    CONTENTS_MAX, FileBaseline, FileRoot, FileScan, FileScanner, RootSearch,
 };
 use rustix::fs::{Mode, OFlags};
 use serde::{Deserialize, Serialize};
+use std::ffi::OsString;
 use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind, Read};
 use std::os::fd::AsRawFd;
+use std::os::unix::ffi::OsStringExt;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+
+/// Where a node keeps the version that was last replaced, under the file's own path.
+pub(crate) const PREVIOUS_FILES: &str = "/var/lib/latido/previous-files";
 
 /// A file's path, and the root that it was found under. Links are followed only up to the root.
 #[derive(Clone, Serialize, Deserialize)]
@@ -23,11 +27,28 @@ pub(crate) struct RootedPath {
     pub(crate) path: String,
 }
 
+/// What is at a path.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) enum CarriedState {
+    /// No file, and this many of the directories above it do not exist either.
+    Absent(usize),
+    Present(CarriedFile),
+}
+
+impl CarriedState {
+    pub(crate) fn file(&self) -> Option<&CarriedFile> {
+        match self {
+            CarriedState::Absent(_) => None,
+            CarriedState::Present(file) => Some(file),
+        }
+    }
+}
+
 /// A file as it travels.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct CarriedFile {
-    /// The contents, or the target of a link, in hexadecimal.
-    contents: String,
+    /// The contents, or the target of a link.
+    bytes: Vec<u8>,
     is_link: bool,
     access: FileAccess,
     /// Those of the directories above it, the nearest first, for a node that lacks them.
@@ -44,8 +65,9 @@ struct FileAccess {
 }
 
 impl CarriedFile {
-    pub(crate) fn bytes(&self) -> Vec<u8> {
-        from_hex(&self.contents).unwrap_or_default()
+    /// The names of its user and its group.
+    pub(crate) fn owner(&self) -> Option<&(String, String)> {
+        self.access.names.as_ref().filter(|_| !self.is_link)
     }
 
     /// Whether every user of its machine may read it.
@@ -55,7 +77,7 @@ impl CarriedFile {
 
     /// Its text, unless that may be secret.
     pub(crate) fn public_text(&self) -> Option<String> {
-        String::from_utf8(self.bytes()).ok().filter(|_| self.is_public())
+        String::from_utf8(self.bytes.clone()).ok().filter(|_| self.is_public())
     }
 }
 
@@ -81,10 +103,15 @@ impl FileAccess {
     }
 }
 
-/// This machine's files under a configuration, and their baseline.
-pub(super) fn list(draft: &ConfigDraft) -> Result<(FileScan, FileBaseline), String> {
+/// This machine's files under a configuration, and their baseline. `offered` are another node's
+/// roots.
+pub(super) fn list(
+    draft: &ConfigDraft,
+    offered: Vec<FileRoot>,
+) -> Result<(FileScan, FileBaseline), String> {
     let (config, me) = draft.load()?;
-    let scan = FileScanner::default().scan(&config, RootSearch::default().roots(&config, me));
+    let roots = RootSearch::default().roots(&config, me, offered);
+    let scan = FileScanner::default().scan(&config, roots);
     let mut baseline = baseline_file(&config, me).load().unwrap_or_default();
     baseline.adopt(&scan);
     Ok((scan, baseline))
@@ -92,7 +119,7 @@ pub(super) fn list(draft: &ConfigDraft) -> Result<(FileScan, FileBaseline), Stri
 
 /// Makes these checksums the baseline of their files.
 pub(super) fn settle(draft: &ConfigDraft, files: &[(String, u32)]) -> Result<(), String> {
-    let ((config, me), (_, mut baseline)) = (draft.load()?, list(draft)?);
+    let ((config, me), (_, mut baseline)) = (draft.load()?, list(draft, Vec::new())?);
     files.iter().for_each(|(path, checksum)| baseline.settle(path, *checksum));
     let file = baseline_file(&config, me);
     if file.load().as_ref() == Some(&baseline) {
@@ -106,10 +133,109 @@ fn baseline_file(config: &NodeConfig, me: usize) -> StateFile<FileBaseline> {
     FileBaseline::file(STATE_DIR.as_ref(), &config.cluster, &config.nodes[me])
 }
 
+fn within(dir: &File) -> PathBuf {
+    PathBuf::from(format!("/proc/self/fd/{}", dir.as_raw_fd()))
+}
+
+/// The way from `/` to a file, which passes no link.
+struct OpenWay {
+    /// The directories that exist.
+    dirs: Vec<File>,
+    /// The name of the next entry in each directory, also of those that do not exist.
+    names: Vec<OsString>,
+}
+
+impl OpenWay {
+    fn entry(&self, depth: usize) -> PathBuf {
+        within(&self.dirs[depth]).join(&self.names[depth])
+    }
+
+    /// The number of directories that do not exist.
+    fn missing(&self) -> usize {
+        self.names.len() - self.dirs.len()
+    }
+
+    /// The file, or else the first directory that does not exist.
+    fn end(&self) -> PathBuf {
+        self.entry(self.dirs.len() - 1)
+    }
+
+    /// Creates the directories that `file` has above it.
+    fn complete(&mut self, file: &CarriedFile) -> io::Result<()> {
+        while let Some(above) = self.missing().checked_sub(1) {
+            let (path, access) = (self.end(), file.directories.get(above));
+            fs::DirBuilder::new().mode(0o700).create(&path)?;
+            let dir = open(&path, OFlags::DIRECTORY)?;
+            let given = access.map_or(Ok(()), |access| access.give_to(&dir));
+            given.inspect_err(|_| _ = fs::remove_dir(&path))?;
+            self.dirs.push(dir);
+        }
+        Ok(())
+    }
+
+    fn read(&self) -> io::Result<CarriedState> {
+        let (path, mut bytes) = (self.end(), Vec::new());
+        let mut metadata = match fs::symlink_metadata(&path) {
+            Ok(found) if self.missing() == 0 && !found.is_dir() => found,
+            Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
+            _ => return Ok(CarriedState::Absent(self.missing())),
+        };
+        if metadata.is_symlink() {
+            bytes = fs::read_link(&path)?.into_os_string().into_vec();
+        } else {
+            let file = open(&path, OFlags::NONBLOCK)?;
+            metadata = file.metadata()?;
+            if !metadata.is_file() || metadata.len() > CONTENTS_MAX {
+                let kib = CONTENTS_MAX >> 10;
+                return Err(io::Error::other(format!("not a file of at most {kib} KiB")));
+            }
+            file.take(CONTENTS_MAX).read_to_end(&mut bytes)?;
+        }
+        let directories = self.dirs.iter().rev().map(|dir| Ok(FileAccess::of(&dir.metadata()?)));
+        Ok(CarriedState::Present(CarriedFile {
+            bytes,
+            is_link: metadata.is_symlink(),
+            access: FileAccess::of(&metadata),
+            directories: directories.collect::<io::Result<_>>()?,
+        }))
+    }
+
+    /// Removes the file, and up to `above` of its directories if they are then empty.
+    fn remove(&self, above: usize) -> io::Result<()> {
+        if self.missing() > 0 {
+            return Ok(());
+        }
+        if fs::symlink_metadata(self.end()).is_ok_and(|it| !it.is_dir()) {
+            fs::remove_file(self.end())?;
+        }
+        let mut depths = (0..self.dirs.len() - 1).rev().take(above);
+        depths.find(|depth| fs::remove_dir(self.entry(*depth)).is_err());
+        Ok(())
+    }
+
+    fn write(&mut self, file: &CarriedFile) -> io::Result<()> {
+        self.complete(file)?;
+        let path = self.end();
+        // An empty directory makes room.
+        let _ = fs::remove_dir(&path);
+        if file.is_link {
+            let new = path.with_added_extension(format!("{}.new", std::process::id()));
+            std::os::unix::fs::symlink(OsString::from_vec(file.bytes.clone()), &new)?;
+            return fs::rename(&new, &path).inspect_err(|_| _ = fs::remove_file(&new));
+        }
+        let is_open = |dir: &File| dir.metadata().is_ok_and(|it| it.mode() & 0o001 != 0);
+        if file.access.mode & 0o004 != 0 && self.dirs.iter().all(is_open) && !file.is_public() {
+            let why = "every user could read it here: `chmod o-x` its directory";
+            return Err(io::Error::other(why));
+        }
+        let new = NewFile::write(&path, &file.bytes, 0o600)?;
+        file.access.give_to(new.file())?;
+        new.replace(Durability::PowerCut)
+    }
+}
+
 impl RootedPath {
-    /// Opens the directories from `/` down to the file, and returns them with a path to it that
-    /// passes no link. Creates those that are missing, if `create` describes them.
-    fn descend(&self, create: &[FileAccess]) -> io::Result<(Vec<File>, PathBuf)> {
+    fn way(&self) -> io::Result<OpenWay> {
         let root = Path::new(&self.root);
         if self.path == self.root && root.is_symlink() {
             let why = "it is a link; list the directory that has both it and its target in `add`";
@@ -117,86 +243,55 @@ impl RootedPath {
         }
         let below = Path::new(&self.path).strip_prefix(root).map_err(io::Error::other)?;
         let whole = latido_driver::resolved(root).join(below);
-        let mut names = Vec::from_iter(whole.iter().skip(1));
-        let name = names.pop().ok_or(ErrorKind::InvalidInput)?;
-        let within = |dir: &File| PathBuf::from(format!("/proc/self/fd/{}", dir.as_raw_fd()));
-        let mut dirs = vec![File::open("/")?];
-        for (depth, next) in names.iter().enumerate() {
-            let path = within(&dirs[depth]).join(next);
-            let access = create.get(names.len() - 1 - depth);
-            let is_new = access.filter(|_| fs::DirBuilder::new().mode(0o700).create(&path).is_ok());
-            let dir = open(&path, OFlags::DIRECTORY)?;
-            if let Some(access) = is_new {
-                access.give_to(&dir).inspect_err(|_| _ = fs::remove_dir(&path))?;
-                dirs[depth].sync_all()?;
-            }
-            dirs.push(dir);
+        let names = Vec::from_iter(whole.iter().skip(1).map(OsString::from));
+        if names.is_empty() {
+            return Err(ErrorKind::InvalidInput.into());
         }
-        let path = within(&dirs[names.len()]).join(name);
-        Ok((dirs, path))
+        let mut way = OpenWay { dirs: vec![File::open("/")?], names };
+        while way.missing() > 0 {
+            match open(&way.end(), OFlags::DIRECTORY) {
+                Ok(dir) => way.dirs.push(dir),
+                Err(error) if fs::symlink_metadata(way.end()).is_ok_and(|it| it.is_dir()) => {
+                    return Err(error);
+                }
+                Err(_) => break,
+            }
+        }
+        Ok(way)
     }
 
-    /// `None`: the file does not exist.
-    pub(super) fn read(&self) -> Result<Option<CarriedFile>, String> {
-        let read = || -> io::Result<CarriedFile> {
-            let (dirs, path) = self.descend(&[])?;
-            let (mut bytes, mut metadata) = (Vec::new(), fs::symlink_metadata(&path)?);
-            if metadata.is_symlink() {
-                bytes = fs::read_link(&path)?.into_os_string().into_encoded_bytes();
-            } else {
-                let file = open(&path, OFlags::NONBLOCK)?;
-                metadata = file.metadata()?;
-                if !metadata.is_file() || metadata.len() > CONTENTS_MAX {
-                    let kib = CONTENTS_MAX >> 10;
-                    return Err(io::Error::other(format!("not a file of at most {kib} KiB")));
-                }
-                file.take(CONTENTS_MAX).read_to_end(&mut bytes)?;
-            }
-            let directories = dirs.iter().rev().map(|dir| Ok(FileAccess::of(&dir.metadata()?)));
-            Ok(CarriedFile {
-                contents: to_hex(&bytes),
-                is_link: metadata.is_symlink(),
-                access: FileAccess::of(&metadata),
-                directories: directories.collect::<io::Result<_>>()?,
-            })
-        };
-        match read() {
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            file => file.map(Some).map_err(|error| format!("cannot read {}: {error}", self.path)),
-        }
+    pub(super) fn read(&self) -> Result<CarriedState, String> {
+        let state = self.way().and_then(|way| way.read());
+        state.map_err(|error| format!("cannot read {}: {error}", self.path))
     }
 
     /// Replaces the file atomically, or removes it.
-    pub(super) fn replace(&self, file: Option<&CarriedFile>) -> Result<(), String> {
-        let replace = || -> io::Result<()> {
-            let (dirs, path) = self.descend(file.map_or(&[], |it| &it.directories))?;
-            match file {
-                None => fs::remove_file(&path)?,
-                Some(link) if link.is_link => {
-                    let target: std::ffi::OsString =
-                        std::os::unix::ffi::OsStringExt::from_vec(link.bytes());
-                    let new = path.with_added_extension(format!("{}.new", std::process::id()));
-                    std::os::unix::fs::symlink(target, &new)?;
-                    fs::rename(new, &path)?;
-                }
-                Some(file) => {
-                    let is_open = |dir: &File| dir.metadata().is_ok_and(|it| it.mode() & 1 != 0);
-                    let is_readable = file.access.mode & 0o004 != 0 && dirs.iter().all(is_open);
-                    if is_readable && !file.is_public() {
-                        let why = "every user could read it here: `chmod o-x` its directory";
-                        return Err(io::Error::other(why));
-                    }
-                    let new = NewFile::write(&path, &file.bytes(), 0o600)?;
-                    file.access.give_to(new.file())?;
-                    new.replace(Durability::PowerCut)?;
-                }
+    pub(super) fn replace(&self, state: &CarriedState) -> Result<(), String> {
+        let replace = |mut way: OpenWay| {
+            match state {
+                CarriedState::Absent(above) => way.remove(*above)?,
+                CarriedState::Present(file) => way.write(file)?,
             }
-            dirs.last().map_or(Ok(()), File::sync_all)
+            // A read-only file system above it may refuse this.
+            way.dirs.iter().for_each(|dir| _ = dir.sync_all());
+            Ok(())
         };
-        match replace() {
-            Err(error) if file.is_none() && error.kind() == ErrorKind::NotFound => Ok(()),
-            done => done.map_err(|error| format!("cannot write {}: {error}", self.path)),
-        }
+        self.way().and_then(replace).map_err(|error| format!("cannot write {}: {error}", self.path))
+    }
+
+    /// Saves the file's version in [`PREVIOUS_FILES`], in place of whatever is in its way there.
+    pub(super) fn keep(&self, file: &CarriedFile) -> Result<(), String> {
+        let path = PathBuf::from(format!("{PREVIOUS_FILES}{}", self.path));
+        let keep = || {
+            let above = path.ancestors().skip(1).take_while(|it| it.starts_with(PREVIOUS_FILES));
+            above.filter(|it| it.is_file()).try_for_each(fs::remove_file)?;
+            let _ = fs::remove_dir_all(&path);
+            fs::create_dir_all(STATE_DIR)?;
+            let mut private = fs::DirBuilder::new();
+            private.recursive(true).mode(0o700).create(latido_config::directory(&path))?;
+            NewFile::write(&path, &file.bytes, 0o600)?.replace(Durability::PowerCut)
+        };
+        keep().map_err(|error| format!("cannot write {}: {error}", path.display()))
     }
 }
 
@@ -225,13 +320,18 @@ mod tests {
         std::os::unix::fs::symlink("../outside", dir.join("root/link")).expect("linked");
 
         let file = at("root/real/file").read().expect("read");
-        assert!(at("root/link/file").read().is_err());
-        assert!(at("root/link/file").replace(file.as_ref()).is_err());
-        assert!(at("root/link/file").replace(None).is_err());
+        assert!(at("root/link/file").read().expect("read").file().is_none());
+        assert!(at("root/link/file").replace(&file).is_err());
+        at("root/link/file").replace(&CarriedState::Absent(1)).expect("nothing to do");
         assert_eq!(fs::read(dir.join("outside/file")).expect("kept"), b"secret");
-        assert_eq!(at("root/link").read().expect("read").expect("a link").bytes(), b"../outside");
-        at("root/new/file").replace(file.as_ref()).expect("written");
-        assert_eq!(fs::read(dir.join("root/new/file")).expect("there"), b"ours");
+        let link = at("root/link").read().expect("read");
+        assert_eq!(link.file().expect("a link").bytes, b"../outside");
+
+        let before = at("root/new/deep/file").read().expect("read");
+        at("root/new/deep/file").replace(&file).expect("written");
+        assert_eq!(fs::read(dir.join("root/new/deep/file")).expect("there"), b"ours");
+        at("root/new/deep/file").replace(&before).expect("taken back");
+        assert!(!dir.join("root/new").exists() && dir.join("root").exists());
     }
 
     #[test]
@@ -249,15 +349,15 @@ mod tests {
         [("", 0o755), ("home", 0o700), ("home/stack", 0o755), ("home/stack/.env", 0o644)]
             .into_iter()
             .for_each(|(path, mode)| chmod(path, mode));
-        let file = at("home/stack/.env").read().expect("read").expect("there");
-        assert_eq!(file.public_text(), None);
-        at("new/stack/.env").replace(Some(&file)).expect("written");
+        let file = at("home/stack/.env").read().expect("read");
+        assert_eq!(file.file().expect("there").public_text(), None);
+        at("new/stack/.env").replace(&file).expect("written");
         assert_eq!(dir.join("new").metadata().expect("there").mode() & 0o777, 0o700);
         chmod("new", 0o755);
         let is_open = dir.ancestors().all(|it| it.metadata().is_ok_and(|it| it.mode() & 1 != 0));
-        assert_eq!(at("new/stack/.env").replace(Some(&file)).is_err(), is_open);
+        assert_eq!(at("new/stack/.env").replace(&file).is_err(), is_open);
 
         std::os::unix::fs::symlink("home/stack/.env", dir.join("live")).expect("linked");
-        assert!(at("live").replace(Some(&file)).is_err(), "a named link is not written through");
+        assert!(at("live").replace(&file).is_err(), "a named link is not written through");
     }
 }

@@ -4,8 +4,8 @@ use super::protocol::{self, AgentRequest, RemoteOutput, TimedReader};
 use super::shell::{AgentProgram, RemoteShell};
 use super::transaction::UNDO_SECONDS;
 use super::{
-    BeaconPlan, ConfigDraft, ConfigSummary, FileContents, InspectionOptions, ProbeOutcome,
-    SshTarget, Survey,
+    BeaconPlan, CarriedState, ConfigDraft, ConfigSummary, FileContents, InspectionOptions,
+    ProbeOutcome, RootedPath, SshTarget, Survey,
 };
 use crate::adopt::AdoptRequest;
 use crate::console::{localized, say};
@@ -172,6 +172,24 @@ impl AgentSession {
 
     pub(crate) fn roll_back(&self) -> Result<(), String> {
         self.call(&AgentRequest::Rollback)
+    }
+
+    pub(crate) fn service_file(&self, place: &RootedPath) -> Result<CarriedState, String> {
+        self.call(&AgentRequest::ReadServiceFile(place.clone()))
+    }
+
+    /// `keeps`: the old version is saved.
+    pub(crate) fn carry_service_file(
+        &self,
+        place: &RootedPath,
+        new: &CarriedState,
+        keeps: bool,
+    ) -> Result<(), String> {
+        self.call(&AgentRequest::CarryServiceFile(place.clone(), new.clone(), keeps))
+    }
+
+    pub(crate) fn keep_service_files(&self) -> Result<(), String> {
+        self.call(&AgentRequest::KeepServiceFiles)
     }
 
     pub(crate) fn is_lost(&self) -> bool {

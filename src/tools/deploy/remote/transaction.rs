@@ -1,6 +1,6 @@
 //! The changes that an agent has made to its machine, and how to undo them.
-use super::FileContents;
 use super::agent::execute;
+use super::{CarriedState, FileContents, RootedPath};
 use latido_config::{Durability, NewFile};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -15,6 +15,8 @@ enum UndoStep {
     /// Restores a file by renaming its backup, which works even on a full disk.
     Restore(PathBuf),
     Run(Vec<String>),
+    /// Puts a service's file back. A backup beside it could be loaded by the service.
+    ServiceFile(RootedPath, CarriedState),
 }
 
 /// The steps that undo all changes since the last commit. Each file may be written only once per
@@ -54,6 +56,23 @@ impl Transaction {
         std::os::unix::fs::chown(path, Some(old.uid()), Some(old.gid()))
     }
 
+    /// Replaces a service's file. With `keeps`, its present version is saved for the administrator.
+    pub(super) fn carry(
+        &mut self,
+        place: &RootedPath,
+        new: &CarriedState,
+        keeps: bool,
+    ) -> Result<(), String> {
+        let old = place.read()?;
+        old.file().filter(|_| keeps).map_or(Ok(()), |file| place.keep(file))?;
+        if place.path.starts_with("/etc/systemd/") {
+            let reload = latido_platform::systemd::command_line(&["daemon-reload"]);
+            self.0.insert(0, UndoStep::Run(super::session::owned(&reload)));
+        }
+        self.0.push(UndoStep::ServiceFile(place.clone(), old));
+        place.replace(new)
+    }
+
     pub(super) fn on_rollback(&mut self, command: Vec<String>) {
         self.0.push(UndoStep::Run(command));
     }
@@ -85,6 +104,7 @@ fn undo(step: &UndoStep) -> Result<(), String> {
         UndoStep::RemoveDirectory(path) => (path, fs::remove_dir(path)),
         UndoStep::RemoveFile(path) => (path, fs::remove_file(path)),
         UndoStep::Restore(path) => (path, fs::rename(backup_of(path), path)),
+        UndoStep::ServiceFile(place, old) => return place.replace(old),
         UndoStep::Run(words) => {
             let output = execute(words, &[], UNDO_SECONDS)?;
             return if output.success { Ok(()) } else { Err(output.text) };

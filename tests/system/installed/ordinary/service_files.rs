@@ -15,6 +15,8 @@ fn applied(node: &Machine) -> Value {
 fn an_edit_on_one_node_is_a_problem_until_apply_has_carried_it() {
     let site = WebSite::new();
     let (laptop, pi) = (site.node(0), site.node(1));
+    // These begin while the daemons may still be at their first scan.
+    (0..3).for_each(|_| assert_eq!(applied(laptop)["changed"], false));
     let old = pi.does(&format!("cat {DEFAULT}"));
     laptop.does(&format!(
         "sed -i '0,/^\\tlocation \\/ {{/s||\\tlocation /payroll {{ deny all; }}\\n&|' {DEFAULT}
@@ -41,6 +43,16 @@ fn an_edit_on_one_node_is_a_problem_until_apply_has_carried_it() {
     assert_eq!(applied(laptop)["changed"], false);
     let events = laptop.does("latido events");
     assert_eq!(events.matches("ana applied changes to /etc/nginx/").count(), 1, "{events}");
+
+    // A directory becomes a link, and a new drop-in names a file.
+    laptop.does(
+        "cd /etc/nginx; mv auth auth.d; ln -s auth.d auth; echo A=1 >/etc/web.env
+        cd /etc/systemd/system; mkdir nginx.service.d
+        printf '[Service]\\nEnvironmentFile=/etc/web.env\\n' >nginx.service.d/env.conf",
+    );
+    laptop.succeeds("latido apply");
+    assert_eq!(pi.does(listing), laptop.does(listing));
+    pi.does("grep A=1 /etc/web.env; systemctl show -p EnvironmentFiles nginx | grep web.env");
 
     // An edit that cannot start on the standby is taken back there, and stays the newer one.
     let good = pi.does(&format!("cat {SHOP}"));
@@ -86,6 +98,20 @@ fn apply_supplies_what_the_new_file_needs() {
     assert!(outcome["changed"] == true && outcome["files"] == json!(["/etc/latido/users"]));
     assert_eq!(pi.does(carried), laptop.does(carried));
     site.until_all_is_well();
+}
+
+#[test]
+fn an_interrupted_apply_leaves_no_copy() {
+    let site = WebSite::new();
+    let (laptop, pi) = (site.node(0), site.node(1));
+    laptop.does("mkdir /etc/nginx/many; cd /etc/nginx/many; seq 1000 | xargs touch");
+    std::thread::scope(|scope| {
+        scope.spawn(|| laptop.run("su ana -c 'echo $$ >/tmp/pid; exec latido apply --yes'"));
+        pi.does("timeout 120 sh -c 'until [ -d /etc/nginx/many ]; do sleep 0.01; done'");
+        laptop.does("kill -INT $(cat /tmp/pid)");
+    });
+    pi.until("no copy", || pi.run("test -e /etc/nginx/many").code == Some(1));
+    site.until_status(1, 1, "laptop has changed /etc/nginx/many/1");
 }
 
 #[test]
