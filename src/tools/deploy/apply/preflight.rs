@@ -93,7 +93,7 @@ pub(super) fn has_problems(
             say(msg!(apply_check_passed, node = machine.name));
         }
         problems += found;
-        let changed = [FilePurpose::Configuration, FilePurpose::Sync];
+        let changed = [FilePurpose::Configuration, FilePurpose::State, FilePurpose::Sync];
         machine.warn_if_forgotten(Some(&draft), &changed, &[])?;
     }
     Ok(problems > 0 && !args.force)

@@ -45,6 +45,8 @@ pub(super) fn set_up(
         let plan = node.run(&["latido", "sync", "setup", &daemon, "--dry-run"]).map_err(failed)?;
         // Its last line says that it was a dry run.
         let lines = plan.rsplit_once('\n').into_iter().flat_map(|(lines, _)| lines.lines());
+        // `apply` has shown its warning about what a boot would undo.
+        let lines = lines.filter(|it| !it.starts_with("latido: ") && !it.starts_with("    "));
         lines.filter(|it| shown.insert((*it).to_owned())).for_each(|it| say(it.to_owned().into()));
     }
     let asks = console().filter(|it| it.is_interactive() && !args.yes);

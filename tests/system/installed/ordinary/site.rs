@@ -115,8 +115,16 @@ impl WebSite {
 
     /// Replicates /srv/files, and waits for the first copy.
     pub(super) fn add_files(&self) {
+        self.configure_files();
+        self.until_files_are_copied();
+    }
+
+    pub(super) fn configure_files(&self) {
         (0..2).for_each(|index| _ = self.node(index).does("mkdir -p /srv/files"));
         self.apply(|file| file + "[[sync]]\npaths = [\"/srv/files\"]\n");
+    }
+
+    pub(super) fn until_files_are_copied(&self) {
         self.upload(0, "first");
         // A file can arrive before the first comparison ends. Until then, the copy is not valid.
         let owner = self.node(0);

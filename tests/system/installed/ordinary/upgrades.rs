@@ -50,7 +50,11 @@ fn a_released_pair_with_files_and_a_witness_is_upgraded_by_one_command() {
     laptop.does("dpkg --purge latido && strip /opt/old");
     laptop.succeeds(&format!("/opt/old {} --witness nas", PAIR.trim_start_matches("latido ")));
     site.add_nginx();
-    site.add_files();
+    site.configure_files();
+    // The release's `apply` does not do this.
+    let set_up = "ssh -n pi sudo latido sync setup --yes & sudo latido sync setup --yes; wait $!";
+    site.node(0).succeeds(set_up);
+    site.until_files_are_copied();
     site.until_served_by(0);
     let history = |node: &Machine| -> Vec<_> {
         let text = node.does("latido events --since 1h --json");
