@@ -73,6 +73,7 @@ pub(super) fn run(args: ApplyArgs) -> ExitCode {
         file: args.file,
         copy: args.copy,
         without: args.without,
+        program: Vec::new(),
         dry_run: args.dry_run,
         yes: args.yes,
         force: args.force,
@@ -80,13 +81,22 @@ pub(super) fn run(args: ApplyArgs) -> ExitCode {
         wait: args.wait,
         runtime_dir: args.place.runtime_dir,
     };
+    conclude("apply", args.json, || apply::run(&options))
+}
+
+/// Runs a command that changes the nodes' files, and prints its outcome.
+pub(super) fn conclude(
+    command: &str,
+    json: bool,
+    run: impl FnOnce() -> Result<ApplyOutcome, String>,
+) -> ExitCode {
     super::console::on_interrupt(&msg!(deploy_interrupted));
-    if args.json {
+    if json {
         super::console::keep_output_free();
     }
-    let outcome = apply::run(&options);
-    if !args.json {
-        return conclude_as("apply", outcome.map(|it| it.text).map_err(CommandError::Failed));
+    let outcome = run();
+    if !json {
+        return conclude_as(command, outcome.map(|it| it.text).map_err(CommandError::Failed));
     }
     let json = match &outcome {
         Ok(ApplyOutcome { text, files }) => {

@@ -5,9 +5,11 @@ use latido_config::{
 };
 use latido_import::load;
 use latido_inspect::board::{detect, named};
-use latido_inspect::doctor::{Finding, FindingLevel, closed_on_peers, forgotten, look};
+use latido_inspect::check::{machine_advice, page_obstacles};
+use latido_inspect::doctor::{closed_on_peers, forgotten, look};
 use latido_inspect::forgotten::LastingFiles;
 use latido_inspect::running::RunningNode;
+use latido_inspect::{Finding, FindingLevel};
 use latido_node::run_dir::DEFAULT_DIR;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -73,26 +75,16 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     };
     let mut findings = look(&args.root, profile.as_ref(), config.as_ref());
     if let Some(config) = config.as_ref().filter(|_| args.root == Path::new("/")) {
-        for (what, fix) in latido_inspect::check::page_obstacles(config) {
-            findings.push(Finding { topic: "page", level: FindingLevel::Warning, what, fix });
-        }
-        for found in latido_inspect::check::machine_advice(config) {
-            let (what, fix) = (found.message, found.fix);
-            findings.push(Finding { topic: "network", level: FindingLevel::Warning, what, fix });
-        }
+        findings.extend(page_obstacles(config).into_iter().map(|it| it.about("page")));
+        findings.extend(machine_advice(config).into_iter().map(|it| it.about("network")));
         findings.extend(closed_on_peers(config));
     }
     findings.extend(forgotten(&args.root, lasting_files(args, &source, config.as_ref())));
     if written && config.is_none() && findings.iter().all(|it| it.topic != "config") {
         let error = diagnostics.iter().find(|found| found.is_error());
-        findings.push(Finding {
-            topic: "config",
-            level: FindingLevel::Fault,
-            what: error
-                .map_or_else(|| "the configuration has errors".to_owned(), ToString::to_string),
-            fix: "run `latido check` for details; checks that need the configuration were skipped"
-                .to_owned(),
-        });
+        let what = error.map_or("the configuration has errors".to_owned(), ToString::to_string);
+        let fix = "run `latido check` for details; checks that need the configuration were skipped";
+        findings.push(Finding::new(FindingLevel::Fault, what, fix).about("config"));
     }
     let answer = if args.json { format!("{}\n", json(&findings)) } else { text(&findings) };
     let shown = super::show(&answer);
@@ -149,8 +141,8 @@ fn json(findings: &[Finding]) -> String {
             serde_json::json!({
                 "topic": finding.topic,
                 "level": finding.level.word(),
-                "what": finding.what,
-                "cure": finding.fix,
+                "what": *finding.what,
+                "cure": *finding.fix,
             })
         })
         .collect();

@@ -35,6 +35,7 @@ pub mod migrate;
 mod mon;
 #[cfg(feature = "monitor")]
 mod monitor;
+mod node;
 #[cfg(feature = "web")]
 mod notify;
 mod old_daemon_guard;
@@ -211,6 +212,8 @@ enum CliCommand {
     Adopt(adopt::AdoptArgs),
     /// Copy this node's configuration to all nodes and reload.
     Apply(apply::ApplyArgs),
+    /// Add a node to a running cluster, or remove one.
+    Node(node::NodeArgs),
     /// Upgrade all nodes and the witness, one at a time.
     Upgrade(upgrade::UpgradeArgs),
     /// What `upgrade` needs to know about a program.
@@ -292,6 +295,7 @@ fn dispatch(command: CliCommand) -> ExitCode {
         CliCommand::Pair(args) => pair::run(args),
         CliCommand::Adopt(args) => adopt::run(args),
         CliCommand::Apply(args) => apply::run(args),
+        CliCommand::Node(args) => node::run(args),
         CliCommand::Upgrade(args) => upgrade::run(args),
         CliCommand::UpgradeFacts(fact) => upgrade::print_fact(&fact),
         CliCommand::Uninstall(args) => uninstall::run(args),

@@ -15,7 +15,7 @@ const OTHER_GROUPS: [(&str, &str); 6] = [
     ("Data", "volume sync drbd"),
     ("Monitoring", "notify page report monitor trap"),
     ("Network", "link advise balance uplink ddns"),
-    ("Split brain", "witness watchdog fence confirm-dead"),
+    ("Split brain", "node witness watchdog fence confirm-dead"),
     ("By hand", "init check keygen key run reload image migrate uninstall"),
 ];
 

@@ -126,6 +126,7 @@ impl VolumeChangeArgs {
         let VolumeChangeArgs { hosts, dry_run, yes, force, wait } = self;
         let runtime_dir = runtime_dir.to_owned();
         ApplyOptions {
+            program: Vec::new(),
             hosts,
             file,
             copy: Vec::new(),

@@ -1,6 +1,6 @@
 //! Values that differ between the nodes of one file.
 use super::*;
-use latido_config::{KeyFile, rename_ports};
+use latido_config::{KeyFile, NewNode, add_node, remove_node, rename_ports};
 use latido_import::load_as;
 
 const UNLIKE: &str = r#"realtime = { pi = 5, laptop = false }
@@ -83,7 +83,46 @@ fn renaming_ports_changes_only_that_node() {
     let text = format!("\u{feff}{}", UNLIKE.replace('\n', "\r\n"));
     let names = [("eth0", "eth1"), ("eth1", "eth0"), ("/dev/serial0", "/dev/\"x")];
     let renamed = rename_ports(&text, "pi", &names.map(|(old, new)| (old.into(), new.into())));
+    let renamed = renamed.expect("valid");
     assert_eq!(ports(&config(&renamed, "pi")), ["eth1", "/dev/\"x", "eth0"]);
     assert_eq!(config(&renamed, "laptop").links, config(&text, "laptop").links);
     assert!(renamed.contains("}   # the LAN\r\n") && renamed.contains("pi = \"eth1\", LAPTOP"));
+}
+
+fn with_nas() -> String {
+    let model = ("pi", "eth0");
+    let nas = NewNode { name: "nas", interface: "eno1", address: "192.168.0.4", model };
+    add_node(UNLIKE, &config(UNLIKE, "pi"), &nas).expect("valid")
+}
+
+#[test]
+fn a_new_node_joins_the_lan_but_no_cable_and_leaves_no_trace() {
+    let text = with_nas();
+    let [pi, nas] = ["pi", "nas"].map(|node| config(&text, node));
+    assert_eq!((ports(&pi), ports(&nas)), (vec!["eth0", "/dev/serial0", "eth1"], vec!["eno1"]));
+    assert_eq!((pi.digest(), &pi.groups[0].prefer), (nas.digest(), &vec![0, 1, 2]));
+    assert!(text.contains("}   # the LAN\n") && text.contains("rule = \"majority\""), "{text}");
+    let again = remove_node(&text, &pi, (2, &[])).expect("valid");
+    assert_eq!(config(&again, "laptop").links, config(UNLIKE, "laptop").links);
+    assert_eq!(config(&again, "pi").digest(), config(UNLIKE, "pi").digest());
+    // The cables go with one of their ends.
+    let without_pi = remove_node(&text, &pi, (0, &[])).expect("valid");
+    assert_eq!(ports(&config(&without_pi, "laptop")), ["enp0s25"]);
+}
+
+#[test]
+fn mistakes_in_the_nodes_of_a_link_are_reported_on_every_node() {
+    let (text, ends) = (with_nas(), "nodes = [\"pi\", \"laptop.lan\"]");
+    for (good, bad, words) in [
+        (ends, "nodes = [\"pi\", \"lapotp\"]", "lapotp is not a node"),
+        (ends, "nodes = [\"pi\", \"pi\"]", "needs two nodes"),
+        (ends, "nodes = [\"pi\", \"nas\"]", "another link with other `nodes`"),
+        ("udp ", &format!("{ends}\nudp "), "no link joins all nodes"),
+    ] {
+        for node in ["pi", "nas"] {
+            let Loaded { config, diagnostics } = read(&text.replacen(good, bad, 1), node);
+            let fits = diagnostics.iter().any(|it| it.to_string().contains(words));
+            assert!(config.is_none() && fits, "{bad}: {diagnostics:#?}");
+        }
+    }
 }

@@ -128,6 +128,9 @@ udp = "unicast"
 interface = "eth0"
 peers = ["192.0.2.1"]
 witness = "dc"
+[[link]]
+serial = "/dev/ttyS0"
+nodes = ["a", "b"]
 [[group]]
 name = "ip"
 resources = [{ address = "10.0.0.20/24" }]

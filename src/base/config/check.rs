@@ -319,9 +319,12 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
         report.warning(media[0].at, message, fix);
     }
     let mut links = name_links(media.iter().map(|link| &link.value));
+    let nodes = Vec::from_iter(raw.nodes.iter().map(|it| it.value.to_ascii_lowercase()));
     for (link, written) in links.iter_mut().zip(media) {
         link.direct = raw.direct.contains(&written.at);
         link.witness = witness_links::witness_of(written.at, raw, report);
+        let listed = raw.link_nodes.iter().filter(|(at, _)| *at == written.at).flat_map(|it| &it.1);
+        link.nodes = listed.filter_map(|name| crate::position_of(&nodes, &name.value)).collect();
         if link.direct {
             direct::check(link, written.at, raw, report);
         }

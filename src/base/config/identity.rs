@@ -1,5 +1,6 @@
 //! Lookup of the configuration's location and of the local node.
 use super::{ConfigSource, NodeConfig, files};
+use crate::node_name::machine_name;
 use std::path::{Path, PathBuf};
 
 /// The default configuration file.
@@ -63,8 +64,8 @@ impl NodeConfig {
     /// Which node this machine is: an index into [`NodeConfig::nodes`].
     ///
     /// The machine's name is `name` if given, otherwise the first line of Heartbeat's `nodeinfo`
-    /// file, otherwise `uname -n`. Either it or the node's name may omit the domain. The error
-    /// lists the configured nodes.
+    /// file, otherwise [`machine_name`]. Either it or the node's name may omit the domain. The
+    /// error lists the configured nodes.
     pub fn local_node(&self, name: Option<&str>) -> Result<usize, String> {
         self.find_node(name).map_err(|who| {
             format!(
@@ -83,7 +84,7 @@ impl NodeConfig {
             Some(name) => (name.to_string(), "--node".to_string()),
             None => match self.nodeinfo() {
                 Some(found) => found,
-                None => (host_name(), "`uname -n`".to_string()),
+                None => (machine_name(&self.nodes), "`uname -n`".to_string()),
             },
         };
         let lower = name.trim().to_ascii_lowercase();
@@ -98,10 +99,6 @@ impl NodeConfig {
         let name = text.lines().next()?.trim();
         (!name.is_empty()).then(|| (name.to_string(), path.display().to_string()))
     }
-}
-
-pub(crate) fn host_name() -> String {
-    rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
 /// The index of the node with this name. Either name may have a domain that the other lacks.

@@ -33,6 +33,7 @@ pub mod membership;
 mod migrate;
 pub mod monitor;
 mod monitoring;
+pub mod node_name;
 mod notify_programs;
 mod outline;
 mod outside;
@@ -84,8 +85,8 @@ pub use hooks::Hooks;
 pub use identity::{HA_DIR, LATIDO_TOML, position_of};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{monitor_key, new_key_file, random_key, sync_key, tickle_key, web_key};
-pub use latido::add_witness::add_witness;
-pub use latido::per_node::{key_file_of, per_node_value, rename_ports};
+pub use latido::member_edits::{NewNode, add_node, add_witness, remove_node, rename_ports};
+pub use latido::per_node::{key_file_of, node_of, per_node_value};
 pub use latido::witness::is_witness_file;
 pub use latido::{
     ETHERTYPE, PORT, link_of, load_text, own_place, parse_route, plan_of, virtual_services_of,
@@ -313,12 +314,14 @@ pub struct Link {
     pub direct: bool,
     /// The witness to which this link is dedicated. Its frames use that witness's vote-only key.
     pub witness: Option<String>,
+    /// The indices of the nodes that it joins; empty: all.
+    pub nodes: Vec<usize>,
 }
 
 impl Link {
     /// A link with default settings.
     pub fn new(name: impl Into<String>, medium: Medium) -> Self {
-        Link { name: name.into(), medium, direct: false, witness: None }
+        Link { name: name.into(), medium, direct: false, witness: None, nodes: Vec::new() }
     }
 }
 
@@ -385,12 +388,6 @@ impl Medium {
             Medium::Serial { .. } => None,
         }
     }
-}
-
-/// The network interface of a link, if it has one.
-#[deprecated(note = "use `Medium::interface`")]
-pub fn interface_of(medium: &Medium) -> Option<&str> {
-    medium.interface()
 }
 
 /// A group of resources that move between nodes together.

@@ -10,7 +10,7 @@ pub fn membership_refusal(
     knows_peer: bool,
 ) -> Option<(Message, Message)> {
     let keeps_voters = (&new.nodes, &new.witnesses) == (&old.nodes, &old.witnesses);
-    if !keeps_voters && !gains_witness(old, new) {
+    if !keeps_voters && !gains_third_voter(old, new) {
         return Some(other_voters(old, new));
     }
     (knows_peer && new.cluster != old.cluster)
@@ -25,12 +25,10 @@ pub fn other_voters(old: &NodeConfig, new: &NodeConfig) -> (Message, Message) {
     (msg!(guard_other_voters), msg!(guard_other_voters_fix, in_steps))
 }
 
-/// Whether a reload gives a cluster under `assume-dead` its first witness. No other change of the
-/// voters can be reloaded: this one replaces no majority by another.
-fn gains_witness(old: &NodeConfig, new: &NodeConfig) -> bool {
-    let (was_alone, has_one) = (old.witnesses.is_empty(), new.witnesses.len() == 1);
+/// Whether a pair under `assume-dead` gets a third voter, and its nodes keep their numbers. No other
+/// change of the voters can be reloaded: this one replaces no majority by another.
+pub fn gains_third_voter(old: &NodeConfig, new: &NodeConfig) -> bool {
     (old.rule, new.rule) == (Rule::AssumeDead, Rule::Majority)
-        && old.nodes == new.nodes
-        && was_alone
-        && has_one
+        && new.nodes.starts_with(&old.nodes)
+        && (old.voters().count(), new.voters().count()) == (2, 3)
 }

@@ -56,7 +56,10 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     } else {
         text += "\n[keys]\nauthenticated = false   # anyone can take control of the cluster\n";
     }
-    text.extend(config.links.iter().map(link_table));
+    for link in &config.links {
+        let nodes = Vec::from_iter(link.nodes.iter().map(|node| config.nodes[*node].clone()));
+        text += &link_entries(link).list("nodes", &nodes).under("[[link]]");
+    }
     text.extend(config.groups.iter().map(|group| group_table(config, group)));
     fence::write(&mut text, config);
     text += &config.watchdog_table();
@@ -80,6 +83,10 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
 
 /// A link as a `[[link]]` table.
 pub fn link_table(link: &Link) -> String {
+    link_entries(link).under("[[link]]")
+}
+
+fn link_entries(link: &Link) -> TomlEntries {
     let udp = |kind: &str, interface: &str, port: &u16| {
         entry("udp", kind).put("interface", interface).put("port", port)
     };
@@ -99,10 +106,7 @@ pub fn link_table(link: &Link) -> String {
             entry("serial", device).put("baud", baud).and(line_fields(line))
         }
     };
-    medium
-        .changed("direct", link.direct, false)
-        .optional("witness", link.witness.as_ref())
-        .under("[[link]]")
+    medium.changed("direct", link.direct, false).optional("witness", link.witness.as_ref())
 }
 
 /// The non-default settings of a serial line.

@@ -53,6 +53,8 @@ pub struct Raw {
     pub direct: Vec<At>,
     /// The source location of each link that is dedicated to a witness, with the witness's name.
     pub to_witnesses: Vec<(At, Located<String>)>,
+    /// The location of each link that joins only some nodes, with their names.
+    pub link_nodes: Vec<(At, Vec<Located<String>>)>,
     /// Some links were invalid; their errors have been reported.
     pub links_unread: bool,
     pub groups: Vec<RawGroup>,

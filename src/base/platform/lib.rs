@@ -12,6 +12,7 @@ pub mod clock;
 pub mod closer;
 pub mod confinement;
 pub mod connection_limit;
+pub mod disk_serial;
 pub mod echo;
 pub mod echoes;
 pub mod filter;

@@ -17,6 +17,8 @@ pub(super) struct RequestOrigin {
     pub(super) client: Option<IpAddr>,
     /// The client has reached the proxy by TLS.
     pub(super) is_https: bool,
+    /// The proxy says that a client on another machine has reached it without TLS.
+    pub(super) is_cleartext: bool,
     /// Whether a form comes from our own page, or `None` if the proxy has hidden the host name.
     pub(super) is_our_page: Option<bool>,
 }
@@ -55,9 +57,12 @@ impl RequestOrigin {
             }
         };
         let client = last("x-forwarded-for").or(last("x-real-ip"));
+        let client = client.and_then(|address| address.parse::<IpAddr>().ok());
+        let is_local = client.is_some_and(|it| it.to_canonical().is_loopback());
         RequestOrigin {
             is_proxied,
-            client: client.and_then(|address| address.parse().ok()).map(network),
+            client: client.map(network),
+            is_cleartext: last("x-forwarded-proto") == Some("http") && !is_local,
             is_https: last("x-forwarded-proto") == Some("https"),
             is_our_page,
         }

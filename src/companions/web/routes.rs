@@ -116,6 +116,10 @@ pub(super) async fn answer(
             }
         };
     }
+    let origin = RequestOrigin::of(&head.headers, head.version, peer.port);
+    let is_exposed = origin.is_cleartext
+        && !web.settings.web.page.as_ref().is_some_and(|it| it.allows_cleartext);
+    let peer = HttpPeer { is_private: peer.is_private && !is_exposed, ..peer };
     let session = match cookie(&head.headers, SESSION).filter(|_| peer.is_private) {
         // Only a cookie that was valid a moment ago is worth reading the users again.
         Some(cookie) if web.session(cookie, USERS_RETRY_AGE).await.is_some() => {
@@ -123,7 +127,6 @@ pub(super) async fn answer(
         }
         _ => None,
     };
-    let origin = RequestOrigin::of(&head.headers, head.version, peer.port);
     let accepted = head.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
     let language = page::choose_language(query.get("lang").map(String::as_str), accepted);
     if path == "/login" {

@@ -43,7 +43,7 @@ pub(crate) enum InitAction {
 /// The service of a node or a witness.
 #[derive(Clone, Copy)]
 pub(crate) struct LatidoService<'a> {
-    machine: &'a AgentSession,
+    pub(crate) machine: &'a AgentSession,
     pub(crate) init: InitSystem,
     name: &'static str,
 }

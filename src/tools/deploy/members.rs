@@ -66,6 +66,10 @@ impl<'a> ClusterMember<'a> {
     }
 }
 
+pub(crate) fn owns_a_group(status: &Report) -> bool {
+    status.groups.iter().any(|group| group.owner.as_ref() == Some(&status.node))
+}
+
 /// A node's `latido.toml`, as its daemon has loaded it or would load it.
 pub(crate) fn config_of(machine: &AgentSession) -> Result<Option<ConfigDraft>, String> {
     let file = machine.loaded_config()?.or(machine.read(LATIDO_TOML)?);

@@ -7,12 +7,15 @@ pub mod board;
 pub mod card;
 pub mod check;
 pub mod doctor;
+mod finding;
 pub mod forgotten;
 pub mod guards;
 pub mod old_daemons;
 pub mod reload_trial;
 pub mod running;
 pub mod serial_port;
+
+pub use finding::{Finding, FindingLevel};
 
 /// The installed program, as the systemd units name it.
 pub const PROGRAM: &str = "/usr/bin/latido";

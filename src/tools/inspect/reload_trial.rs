@@ -1,8 +1,7 @@
 //! The guards' verdict on a reload. The daemon gets it from `latido reload --trial`.
-use crate::guards::{
-    ConfigVersion, GuardOccasion, Objection, ObjectionWeight, PeerFacts, against_daemon,
-};
+use crate::guards::{ConfigVersion, GuardOccasion, PeerFacts, against_daemon};
 use crate::running::RunningNode;
+use crate::{Finding, FindingLevel};
 use latido_api::{Client, ClientError, ControlReply};
 use latido_messages::msg;
 use std::path::Path;
@@ -52,7 +51,7 @@ fn consult(running: &RunningNode, is_forced: bool) -> ControlReply {
     })
 }
 
-fn refusal(Objection { what, fix, weight, is_error, .. }: Objection) -> ControlReply {
-    let may_force = weight == ObjectionWeight::Problem && !is_error;
+fn refusal(Finding { what, fix, level, is_error, .. }: Finding) -> ControlReply {
+    let may_force = level == FindingLevel::Fault && !is_error;
     ControlReply::refused(msg!(guard_unchanged, what), msg!(guard_reload_fix, fix, may_force))
 }

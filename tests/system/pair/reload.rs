@@ -93,6 +93,41 @@ fn quick_reloads_of_one_node_are_no_crashes() {
     undisturbed(&scene, since, calls);
 }
 
+/// Thaws a node's state directory when it is dropped.
+struct FrozenDisk<'a>(&'a Scene, &'a str);
+
+impl Drop for FrozenDisk<'_> {
+    fn drop(&mut self) {
+        self.0.run_ok("pi", &["fsfreeze", "--unfreeze", self.1]);
+    }
+}
+
+#[test]
+fn reloads_while_the_disk_hangs_are_no_failover() {
+    let scene = Scene::pair();
+    let state = scene.path("pi", "state");
+    let own_disk =
+        "truncate -s 64M $0.img; mkfs.ext4 -q $0.img; mkdir -p $0; mount -o loop $0.img $0";
+    scene.run_ok("pi", &["sh", "-ec", own_disk, &state]);
+    scene.toml(&config("1s"));
+    scene.recorder("init.d", "httpd");
+    scene.start_and_settle();
+    scene.settled("mail", "laptop");
+    let (since, calls) = (Instant::now(), scene.calls().len());
+    scene.run_ok("pi", &["fsfreeze", "--freeze", &state]);
+    let frozen = FrozenDisk(&scene, &state);
+    for round in 0..3 {
+        let before = digest(&scene, "pi");
+        scene.toml(&config("1s").replace("\"50ms\"", &format!("\"{}ms\"", 51 + round)));
+        scene.signal("pi", Signal::HUP);
+        scene.wait("the new file", || {
+            Some(digest(&scene, "pi")).filter(|it| it.is_string() && *it != before)
+        });
+    }
+    undisturbed(&scene, since, calls);
+    drop(frozen);
+}
+
 #[test]
 fn an_unchanged_file_causes_no_restart() {
     let scene = two_groups("10s");

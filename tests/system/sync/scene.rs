@@ -289,16 +289,20 @@ impl Files {
     pub(crate) fn calm(&self) -> &'static str {
         let config = fs::read_to_string(self.scene.lab.node("pi").dir().join("latido.toml"));
         let returns = config.expect("read").contains("failback = \"auto\"");
-        self.scene.wait("one owner, and the same files on both nodes", || {
+        let differences = || {
+            let dirs = NODES.map(|node| self.disk(node, ""));
+            let diff = Command::new("diff").args(["-rq", "-x", ".latido-sync"]).args(dirs).output();
+            diff.map(|it| [it.stdout, it.stderr].concat()).expect("diff")
+        };
+        let what = SameFiles(&differences);
+        self.scene.wait(what, || {
             let status = NODES.map(|node| self.scene.status(node));
             let node =
                 NODES.into_iter().find(|node| status.iter().all(|it| owner(it) == Some(node)))?;
             let own = &status[usize::from(node == NODES[1])];
             let group = group_of(own, "ftp")?;
             let stays = !returns || node == "pi" || group["pinned"] == true;
-            let mut diff = Command::new("diff");
-            diff.args(["-rq", "-x", ".latido-sync"]).args(NODES.map(|node| self.disk(node, "")));
-            let mut same = || diff.output().expect("diff").status.success();
+            let same = || differences().is_empty();
             (stays && group["local"] == "running" && is_level(own)? && same()).then_some(node)
         })
     }
@@ -411,6 +415,15 @@ fn is_level(status: &Value) -> Option<bool> {
         |peer: &Value| peer["connected"] == true && peer["complete"] == true && peer["files"] == 0;
     let able = group_of(status, "ftp")?["candidates"].as_array()?.len() == 2;
     Some(sync_of(status)?["role"] == "sends" && able && !peers.is_empty() && peers.iter().all(fine))
+}
+
+/// The name of a wait. It is formatted only when that fails, and then lists the differences.
+struct SameFiles<'a>(&'a dyn Fn() -> Vec<u8>);
+
+impl std::fmt::Display for SameFiles<'_> {
+    fn fmt(&self, to: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(to, "one owner, and the same files: {}", String::from_utf8_lossy(&self.0()))
+    }
 }
 
 /// The group's file sync entry in a status report.

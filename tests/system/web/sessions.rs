@@ -76,6 +76,16 @@ fn a_password_is_taken_only_over_tls_and_its_change_ends_the_session_at_once() {
     assert_eq!(curl(&scene, &["--cookie", &session, &plain]).status, 303);
     let proxied = ["-H", "X-Forwarded-Proto: https", &format!("{plain}/login")];
     assert!(curl(&scene, &proxied).body.contains("tls = false"));
+    // A proxy on the node itself must not pass on what it has received in cleartext.
+    for (scheme, client, status) in
+        [("http", "192.0.2.7", "403"), ("https", "192.0.2.7", "303"), ("http", "::1", "303")]
+    {
+        let line = format!(
+            "curl -s -o /dev/null -w '%{{http_code}}' --noproxy '*' -H 'X-Forwarded-For: {client}' \
+             -H 'X-Forwarded-Proto: {scheme}' --data '{LOGIN}' {plain}/login"
+        );
+        assert_eq!(scene.run_ok("pi", &["sh", "-c", &line]), status, "{scheme}");
+    }
 
     let certificate = |page: &str| {
         let reply = curl(&scene, &["--write-out", "%{certs}", &format!("{page}/health")]);

@@ -18,12 +18,11 @@ pub(super) fn check(link: &Link, at: At, raw: &Raw, report: &mut Diagnostics) {
         report.error(at, message, FIX);
         return;
     }
-    if raw.nodes.len() > 2 {
-        let message = format!(
-            "{name}: a direct cable connects two machines, but there are {} nodes",
-            raw.nodes.len()
-        );
-        report.warning(at, message, FIX);
+    let nodes = if link.nodes.is_empty() { raw.nodes.len() } else { link.nodes.len() };
+    if nodes > 2 {
+        let message =
+            format!("{name}: a direct cable connects two machines, but there are {nodes} nodes");
+        report.warning(at, message, format!("name its ends with `nodes = […]`, or {FIX}"));
         return;
     }
     let interface = link.medium.interface();

@@ -39,7 +39,10 @@ impl KeySection {
         let Some(path) = &self.path else { return String::new() };
         // Which keys of a resource may differ depends on its type.
         let first = self.names().next().map(|key| format!("{key} = 1")).unwrap_or_default();
-        let local = per_node::local_keys(path, DeTable::parse(&first).expect("a key").get_ref());
+        let local = per_node::local_keys(
+            path,
+            DeTable::parse(&first).expect("a key").get_ref().contains_key("ocf"),
+        );
         let keys = match local {
             "*" => "all keys".to_owned(),
             _ => code_list(self.names().filter(|key| local.split(' ').any(|it| it == *key))),

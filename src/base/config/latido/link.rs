@@ -1,4 +1,5 @@
 //! The reader of `[[link]]`.
+pub(super) mod scope;
 mod serial;
 
 use super::panel;
@@ -25,6 +26,8 @@ pub(super) struct Links {
     pub(super) direct: Vec<At>,
     /// The source location of each link that is dedicated to a witness, with the witness's name.
     pub(super) to_witnesses: Vec<(At, Located<String>)>,
+    /// The source location of each link that joins only some nodes, with their names.
+    pub(super) nodes: Vec<(At, Vec<Located<String>>)>,
     /// Heartbeat wires: pairs of pins.
     pub(super) wires: Vec<Located<Wire>>,
 }
@@ -64,6 +67,10 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Links {
             links.direct.push(table.at);
         }
         links.to_witnesses.extend(table.string("witness", report).map(|name| (table.at, name)));
+        links.nodes.extend(table.strings("nodes", report).map(|names| (table.at, names)));
+        if table.has("witness") {
+            refuse(&table, &["nodes"], "witness's", report);
+        }
     }
     links
 }
@@ -72,7 +79,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Links {
 fn read_wire(table: &TomlTable, report: &mut Diagnostics) -> Option<Located<Wire>> {
     let others = ["udp", "ethernet", "serial", "interface", "port", "group", "ttl", "peers"];
     refuse(table, &others, "gpio", report);
-    refuse(table, &["vlan", "ethertype", "direct", "witness"], "gpio", report);
+    refuse(table, &["vlan", "ethertype", "direct", "witness", "nodes"], "gpio", report);
     refuse(table, &SERIAL_ONLY, "gpio", report);
     if !table.has("watch") {
         let fix = "add `watch = \"…\"`, the pin that is wired to the other node's `gpio` pin";

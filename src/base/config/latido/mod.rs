@@ -1,5 +1,4 @@
 //! The reader that turns `latido.toml` into `Raw`. Unknown keys are errors.
-pub(super) mod add_witness;
 mod announcing;
 mod balance;
 mod checks;
@@ -12,6 +11,7 @@ mod hooks;
 #[cfg(test)]
 mod key_reference;
 mod link;
+pub(super) mod member_edits;
 mod monitor;
 mod monitoring;
 mod panel;
@@ -151,6 +151,7 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
         links: links.media,
         direct: links.direct,
         to_witnesses: links.to_witnesses,
+        link_nodes: links.nodes,
         links_unread,
         groups,
         log: read_log(&document, report),

@@ -2,25 +2,28 @@
 //!
 //! Each per-node table is replaced by the selected node's value before the rest of the file is
 //! read.
+use super::link::scope;
 use crate::characters::{self, Syntax};
 use crate::diagnostic::{At, Diagnostics};
-use crate::identity::{host_name, position_of};
+use crate::identity::position_of;
+use crate::node_name::machine_name;
 use crate::suggest::did_you_mean;
 use crate::toml_string;
 use crate::write::{ToToml, TomlEntries, toml_key};
+use std::collections::BTreeSet;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// The space-separated keys of a table that may differ between nodes, or `*` for all keys. Never
 /// list a setting that the nodes must agree on. The key reference is generated from it.
-pub(super) fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
+pub(super) fn local_keys(name: &str, is_agent: bool) -> &'static str {
     match name {
         "" => "realtime",
         "link" => {
             "interface ethernet serial peers vlan direct flow modem_lines direction gpio watch"
         }
         // The other keys of an agent are its parameters, which identify the resource.
-        "group.resources" if table.contains_key("ocf") => "start_timeout stop_timeout",
+        "group.resources" if is_agent => "start_timeout stop_timeout",
         "group.resources" => {
             "interface label device options script_dirs user group directory start_timeout \
              stop_timeout store"
@@ -36,37 +39,49 @@ pub(super) fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
     }
 }
 
-type ValueVisitor<'v, 'i> = dyn FnMut(&str, &mut Spanned<DeValue<'i>>) + 'v;
+/// Whether `key` is among the result of [`local_keys`].
+pub(super) fn is_local(local: &str, key: &str) -> bool {
+    local.split(' ').any(|local| local == key || local == "*")
+}
 
-/// Visits each value that may differ between nodes and satisfies `wanted`. `wanted` is tested first
-/// for speed: the engine sends no heartbeats while it reads its configuration.
+/// The name of the table at `key` of the table `name`, if it may have such keys.
+pub(super) fn inner_table<'k>(name: &str, key: &'k str) -> Option<&'k str> {
+    match (name, key) {
+        ("", _) => Some(key),
+        ("group", "resources") => Some("group.resources"),
+        ("group", "track") => Some("group.track"),
+        ("group", "notify") => Some("group.notify"),
+        _ => None,
+    }
+}
+
+/// Gets a key, its per-node table, and the nodes that need a value; `None`: all.
+type ValueVisitor<'v, 'i> =
+    dyn FnMut(&str, &mut Spanned<DeValue<'i>>, Option<&BTreeSet<usize>>) + 'v;
+
+/// Visits each per-node table.
 fn walk<'i>(
     name: &str,
     table: &mut DeTable<'i>,
-    wanted: fn(&DeValue<'i>) -> bool,
+    nodes: &[String],
     visit: &mut ValueVisitor<'_, 'i>,
 ) {
-    let local = local_keys(name, table);
+    let local = local_keys(name, table.contains_key("ocf"));
+    let listed = scope::listed(table, nodes).filter(|_| name == "link");
     for (key, value) in table.iter_mut() {
         let key: &str = key.get_ref();
-        if wanted(value.get_ref()) && local.split(' ').any(|local| local == key || local == "*") {
-            visit(key, value);
+        if value.get_ref().is_table() && is_local(local, key) {
+            visit(key, value, listed.as_ref());
             continue;
         }
-        let inner = match (name, key) {
-            ("", _) => key,
-            ("group", "resources") => "group.resources",
-            ("group", "track") => "group.track",
-            ("group", "notify") => "group.notify",
-            _ => continue,
-        };
+        let Some(inner) = inner_table(name, key) else { continue };
         let items = match value.get_mut() {
             DeValue::Array(items) => items.as_mut(),
             _ => std::slice::from_mut(value),
         };
         for item in items {
             if let DeValue::Table(table) = item.get_mut() {
-                walk(inner, table, wanted, visit);
+                walk(inner, table, nodes, visit);
             }
         }
     }
@@ -91,7 +106,7 @@ fn value_for<'t, 'i>(
 }
 
 /// Replaces each per-node table with the value for `node` (by default this machine). A machine that
-/// is not a node gets the first node's values. Returns whether any table was found.
+/// is not a node gets the first node's values. Returns whether the nodes differ.
 pub(super) fn select(
     document: &mut DeTable<'_>,
     node: Option<&str>,
@@ -99,11 +114,11 @@ pub(super) fn select(
     report: &mut Diagnostics,
 ) -> bool {
     let nodes = node_names(document);
-    let me = position_of(&nodes, node.unwrap_or(&host_name())).unwrap_or(0);
+    let me = position_of(&nodes, &node.map_or_else(|| machine_name(&nodes), str::to_owned));
     let names: Vec<&str> = nodes.iter().map(String::as_str).collect();
     let at = |span: std::ops::Range<usize>| At::span(file, span.start, span.end);
-    let mut found = false;
-    walk("", document, DeValue::is_table, &mut |key, value| {
+    let mut found = scope::select(document, (&nodes, me), file, report);
+    walk("", document, &nodes, &mut |key, value, listed| {
         let DeValue::Table(values) = value.get_ref() else { return };
         found = true;
         let errors = report.errors();
@@ -118,7 +133,7 @@ pub(super) fn select(
             let mut own = value_for(values, &nodes, index);
             let fix = format!("give each node one value: `{} = …`", toml_key(name));
             let problem = match (own.next(), own.next()) {
-                (None, _) if !misspelt => "no value",
+                (None, _) if !misspelt && listed.is_none_or(|it| it.contains(&index)) => "no value",
                 (Some(_), Some(_)) => "two values",
                 // TOML reads an unquoted name with a dot as a nested table.
                 (Some(one), _) if one.get_ref().is_table() => "a nested table",
@@ -127,7 +142,8 @@ pub(super) fn select(
             report.error(at(value.span()), format!("`{key}` has {problem} for node {name}"), fix);
         }
         // If this node has no value, use another node's so that validation can continue.
-        let own = value_for(values, &nodes, me).next().or(values.values().next()).cloned();
+        let own =
+            value_for(values, &nodes, me.unwrap_or(0)).next().or(values.values().next()).cloned();
         if let Some(own) = own {
             *value = own;
         }
@@ -152,34 +168,8 @@ pub fn key_file_of(text: &str, node: Option<&str>) -> Option<String> {
     document.get("keys")?.get_ref().get("file")?.get_ref().as_str().map(str::to_owned)
 }
 
-/// Renames interfaces and serial ports (old name, new name) of one node in the text of a valid
-/// `latido.toml`. Comments, layout and the values of other nodes are kept.
-pub fn rename_ports(text: &str, node: &str, names: &[(String, String)]) -> String {
-    // Normalising preserves offsets, so the spans also apply to `text`.
+/// This machine's name among the nodes in the text of a `latido.toml`, or else its host name.
+pub fn node_of(text: &str) -> String {
     let plain = characters::plain(text, Syntax::Toml).text;
-    let mut document = DeTable::parse_recoverable(&plain).0.into_inner();
-    let (nodes, mut edits) = (node_names(&document), Vec::new());
-    walk("", &mut document, |_| true, &mut |key, value| {
-        let Some(me) = position_of(&nodes, node) else { return };
-        let own = value.get_ref().as_table().and_then(|all| value_for(all, &nodes, me).next());
-        let Some(old) = own.unwrap_or(value).get_ref().as_str() else { return };
-        let (port, alias) = match key {
-            "interface" | "ethernet" | "serial" => (old, ""),
-            "label" => old.split_at(old.find(':').unwrap_or(old.len())),
-            _ => return,
-        };
-        let Some((_, new)) = names.iter().find(|(name, _)| name == port) else { return };
-        let new = format!("{new}{alias}");
-        let all = nodes.iter().map(|it| (it.as_str(), if *it == nodes[me] { &new } else { old }));
-        edits.push(match own {
-            Some(own) => (own.span(), toml_string(&new)),
-            None => (value.span(), per_node_value(&all.collect::<Vec<_>>())),
-        });
-    });
-    edits.sort_by_key(|(span, _)| span.start);
-    let mut text = text.to_owned();
-    while let Some((span, new)) = edits.pop() {
-        text.replace_range(span, &new);
-    }
-    text
+    machine_name(&node_names(DeTable::parse_recoverable(&plain).0.get_ref()))
 }

@@ -80,6 +80,9 @@ pub(crate) fn read(path: &Path, report: &mut Diagnostics) -> Option<RawWitness> 
     if let Some((_, name)) = links.to_witnesses.first() {
         report.warning(name.at, "`witness` has an effect only on a node's link", "remove it");
     }
+    if let Some((link, _)) = links.nodes.first() {
+        report.warning(*link, "`nodes` has an effect only on a node's link", "remove it");
+    }
     let metrics = document.table("metrics", "[metrics]", report).map(|table| {
         table.only(&["listen"], report);
         let everywhere = || vec![SocketAddr::from(([0; 4], METRICS_PORT))];

@@ -106,6 +106,7 @@ pub(super) fn read(
         links: hacf.media,
         direct: Vec::new(),
         to_witnesses: Vec::new(),
+        link_nodes: Vec::new(),
         links_unread: hacf.media_unread,
         groups,
         log: hacf.log,

@@ -198,7 +198,41 @@ pair-port-renamed = { $node }: { $new } replaces { $old }
 pair-one-node = Latido runs on only one node: run this command without --witness first
 pair-witness-rule = only a pair with the rule `assume-dead` gets a witness this way. For other
     clusters, see docs/witness.md
-pair-witness-wait = Waiting { $seconds } s, until the witness votes
-pair-witness-not-heard = no heartbeats arrive from { $witness }. Allow UDP port 694, or 695 if the
-    nodes' own link is unicast, in the firewalls of all three machines
+pair-witness-wait = Waiting { $seconds } s, until the third voter votes
 pair-witness-heard = { $node }: reloaded, and hears { $witness }
+deploy-step-reload = reload Latido
+adopt-step-replace = stop and disable { $old }; start and enable Latido with { $source }
+adopt-step-keep = keep { $group } running here{ $pinned ->
+        [true] , until `latido failback`
+       *[other] {""}
+    }
+adopt-order = The standby is replaced first; until the end there is none.
+pair-voter-ports = Allow UDP port 694 in the firewalls of all three machines; for a witness 695, if
+    the nodes' own link is unicast
+pair-stranger = { $name } is not one of the nodes ({ $nodes }). To add it as a further node: `latido
+    node add { $host }`. A replacement needs the name of the node that it replaces: run `hostnamectl
+    set-hostname NAME` on it, and change the name in /boot/firmware/user-data if it has that file
+node-not-running = Latido is not running here: run this command on a running node
+node-present = nothing to do: { $name } is a node already
+node-replace = { $name } is a node already. To set it up again: `latido pair { $host }`
+node-no-lan = without a floating address, the LAN is unknown: add the node to `nodes` in latido.toml,
+    and run this command again
+node-unknown = { $name } is not a node: the nodes are { $nodes }
+node-last-two = a cluster needs two nodes. To replace one: `latido pair HOST`. To end the cluster:
+    `latido uninstall`
+node-self = a node cannot remove itself: run this command on a node that stays
+node-one-at-a-time = latido.toml has other changes to the nodes, the witnesses or the cluster's name:
+    take them back, and change one node at a time
+node-needs-all = all nodes that stay must be running, and { $node } is not heard: start it first. If it
+    is gone for good, replace it with `latido pair HOST`
+node-in-use = Latido is running or enabled there: run `latido uninstall` on it first
+node-step-stop = stop { $unit }
+node-step-disable = disable { $unit }
+node-no-outage = The groups keep running.
+node-outage = All groups are stopped and started again: clients are without service for a few seconds.
+node-two-voters = Two voters are left, so the rule becomes `{ $rule }`: see docs/rules.md.
+node-added = { $name } is a node now. To try it: `latido drill`
+node-removed = { $name } is removed. { $reached ->
+        [true] It keeps its files and the cluster's key
+       *[other] It was not reached: if it returns, run `latido uninstall` on it. It has the cluster's key
+    }: `latido key --help` shows how to change that

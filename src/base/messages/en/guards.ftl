@@ -14,8 +14,8 @@ guard-volume-dropped = the volume { $name } holds data, but this file does not g
     put its entry back, or run `latido volume remove { $name }`
 guard-volume-fix = see docs/volumes.md
 guard-other-members = it is running with another cluster name, other nodes or other witnesses
-guard-other-members-fix = to change them, stop Latido on all nodes first. Only `latido pair
-    --witness HOST` adds a first witness without that
+guard-other-members-fix = `latido node add` and `latido node remove` change one node at a time, and
+    `latido pair --witness HOST` adds a first witness. For other changes, stop Latido on all nodes first
 guard-other-voters = the list of voters differs
 guard-other-voters-fix = { $in_steps ->
         [true] the list may change by one voter at a time: add one first, then remove another; for

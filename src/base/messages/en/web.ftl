@@ -47,5 +47,5 @@ web-peer-never-answered = it has not responded yet
 web-order-stale = the command has expired or is a duplicate
 web-try-again = try again
 web-command-there = run the command on that node
-web-login-needs-tls = A password is not accepted over plain http from another machine. Let the proxy connect by
-    https, or set `tls = false` in [page] if you trust the network between them.
+web-login-needs-tls = A password is not accepted over plain http from another machine. Use https to the
+    proxy, and from a proxy on another machine, or set `tls = false` in [page] if you trust the network.

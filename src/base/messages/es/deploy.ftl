@@ -211,7 +211,42 @@ pair-port-renamed = { $node }: { $new } sustituye a { $old }
 pair-one-node = Latido funciona solo en un nodo: ejecute antes esta orden sin --witness
 pair-witness-rule = solo una pareja con la regla `assume-dead` recibe así un testigo. Para otros
     clústeres, consulte docs/witness.md
-pair-witness-wait = Esperando { $seconds } s, hasta que vote el testigo
-pair-witness-not-heard = no llegan latidos de { $witness }. Permita el puerto UDP 694, o el 695 si
-    el enlace entre los nodos es unicast, en los cortafuegos de las tres máquinas
+pair-witness-wait = Esperando { $seconds } s, hasta que vote el tercer votante
 pair-witness-heard = { $node }: recargado; oye a { $witness }
+deploy-step-reload = recargar Latido
+adopt-step-replace = detener y deshabilitar { $old }; iniciar y habilitar Latido con { $source }
+adopt-step-keep = mantener { $group } en marcha aquí{ $pinned ->
+        [true] , hasta `latido failback`
+       *[other] {""}
+    }
+adopt-order = Primero se sustituye el nodo en espera; hasta el final no hay ninguno.
+pair-voter-ports = Permita el puerto UDP 694 en los cortafuegos de las tres máquinas; para un testigo
+    el 695, si el enlace de los nodos es unicast
+pair-stranger = { $name } no es uno de los nodos ({ $nodes }). Para añadirlo como un nodo más: `latido
+    node add { $host }`. Un sustituto necesita el nombre del nodo al que sustituye: ejecute en él
+    `hostnamectl set-hostname NAME`, y cambie el nombre en /boot/firmware/user-data si tiene ese archivo
+node-not-running = Latido no está en marcha aquí: ejecute este comando en un nodo en marcha
+node-present = nada que hacer: { $name } ya es un nodo
+node-replace = { $name } ya es un nodo. Para instalarlo de nuevo: `latido pair { $host }`
+node-no-lan = sin una dirección flotante no se conoce la LAN: añada el nodo a `nodes` en latido.toml
+    y repita este comando
+node-unknown = { $name } no es un nodo: los nodos son { $nodes }
+node-last-two = un clúster necesita dos nodos. Para sustituir uno: `latido pair HOST`. Para deshacer el
+    clúster: `latido uninstall`
+node-self = un nodo no puede quitarse a sí mismo: ejecute este comando en un nodo que se queda
+node-one-at-a-time = latido.toml tiene otros cambios en los nodos, los testigos o el nombre del clúster:
+    deshágalos y cambie un solo nodo cada vez
+node-needs-all = todos los nodos que se quedan deben estar en marcha, y no se oye a { $node }: inícielo
+    primero. Si ya no existe, sustitúyalo con `latido pair HOST`
+node-in-use = Latido está en marcha o habilitado allí: ejecute primero `latido uninstall` en esa máquina
+node-step-stop = detener { $unit }
+node-step-disable = deshabilitar { $unit }
+node-no-outage = Los grupos siguen en marcha.
+node-outage = Todos los grupos se detienen y se inician de nuevo: los clientes quedan sin servicio unos
+    segundos.
+node-two-voters = Quedan dos votantes, así que la regla pasa a ser `{ $rule }`: vea docs/rules.md.
+node-added = { $name } ya es un nodo. Para probarlo: `latido drill`
+node-removed = Se ha quitado { $name }. { $reached ->
+        [true] Conserva sus archivos y la clave del clúster
+       *[other] No se pudo contactar: si vuelve, ejecute en él `latido uninstall`. Tiene la clave del clúster
+    }: `latido key --help` muestra cómo cambiarla

@@ -14,8 +14,8 @@ guard-volume-dropped = el volumen { $name } contiene datos, pero este archivo no
     nodo: restaure su entrada, o ejecute `latido volume remove { $name }`
 guard-volume-fix = consulte docs/volumes.md
 guard-other-members = funciona con otro nombre de clúster, otros nodos u otros testigos
-guard-other-members-fix = para cambiarlos, detenga antes Latido en todos los nodos. Solo `latido
-    pair --witness HOST` añade un primer testigo sin hacerlo
+guard-other-members-fix = `latido node add` y `latido node remove` cambian un nodo cada vez, y `latido
+    pair --witness HOST` añade un primer testigo. Para otros cambios, detenga antes Latido en todos los nodos
 guard-other-voters = la lista de votantes es distinta
 guard-other-voters-fix = { $in_steps ->
         [true] la lista solo puede cambiar de un votante en uno: añada uno y después quite otro;

@@ -48,5 +48,5 @@ web-peer-never-answered = aún no ha respondido
 web-order-stale = la orden ha caducado o está duplicada
 web-try-again = vuelva a intentarlo
 web-command-there = ejecute la orden en ese nodo
-web-login-needs-tls = No se acepta una contraseña por http sin cifrar desde otra máquina. Haga que el proxy se
-    conecte por https, o ponga `tls = false` en [page] si confía en la red entre ambos.
+web-login-needs-tls = No se acepta una contraseña por http sin cifrar desde otra máquina. Use https hasta el
+    proxy, y desde un proxy en otra máquina, o ponga `tls = false` en [page] si confía en la red.

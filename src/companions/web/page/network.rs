@@ -81,12 +81,12 @@ fn contact(
     if status.cut_off {
         return LinkContact::Unknown;
     }
+    let known = node.links.iter().find(|known| known.name == own.name);
     let own_report =
-        reports(view).map(|(report, _)| report).find(|report| report.node == node.name);
+        known.and(reports(view).map(|(report, _)| report).find(|report| report.node == node.name));
     if own_report.and_then(|report| report.links.get(link)).is_some_and(|link| !link.up) {
         return LinkContact::Silent;
     }
-    let known = node.links.iter().find(|known| known.name == own.name);
     let Some(known) = known.filter(|known| own.up && !known.fresh) else {
         return LinkContact::Unknown;
     };

@@ -192,8 +192,7 @@ fn node_report(
 ) -> NodeReport {
     let known = &snapshot.status.nodes[node.index()];
     let links = (0..).map_while(LinkId::new).zip(base.links);
-    let links =
-        links.filter(|(it, _)| facts.link_witnesses[it.index()].is_none_or(|to| to == node));
+    let links = links.filter(|(it, _)| facts.leads_to(*it, node));
     let differences =
         if known.differs { facts.files.report(node, &facts.file) } else { Vec::new() };
     NodeReport {

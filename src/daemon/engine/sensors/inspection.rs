@@ -63,6 +63,7 @@ pub(crate) fn start(
     };
     inspection.follow_replacement();
     let run = move || {
+        latido_config::node_name::remember_node_name(&inspection.facts.node);
         loop {
             inspection.turn();
             std::thread::sleep(INTERVAL);

@@ -38,6 +38,7 @@ pub fn run(options: &EngineOptions) -> u8 {
     let _ = rustix::thread::set_name(c"latido");
     let again = supervisor::is_started_again();
     latido_import::remember_host_names(&options.state_dir);
+    latido_config::node_name::keep_node_name_in(&options.state_dir);
     // Read the file before creating the directory, so that an invalid one leaves nothing behind.
     let read = if again { None } else { read_first(options) };
     if read.is_none() && !again && !can_resume(options) {

@@ -32,6 +32,8 @@ pub struct Facts {
     pub cards: Vec<Option<own_links::LinkInterface>>,
     /// For each link with a vote-only key, its witness.
     pub link_witnesses: [Option<NodeId>; LINKS_MAX],
+    /// The nodes of each link that joins only some.
+    pub link_nodes: Vec<Vec<usize>>,
     /// Where the configuration was loaded from.
     pub source: String,
     /// Digest of the settings that must match on all nodes, in hexadecimal.
@@ -117,6 +119,15 @@ pub struct Facts {
     pub kinds: latido_driver::KindSensors,
     /// The translatable messages behind the texts in `gate` and `realtime`.
     pub messages: MessageTable,
+}
+
+impl Facts {
+    /// Whether a link is meant to reach this node or witness.
+    pub(crate) fn leads_to(&self, link: latido_core::id::LinkId, voter: NodeId) -> bool {
+        let nodes = self.link_nodes.get(link.index()).filter(|nodes| !nodes.is_empty());
+        nodes.is_none_or(|nodes| nodes.contains(&voter.index()))
+            && self.link_witnesses[link.index()].is_none_or(|to| to == voter)
+    }
 }
 
 fn link_witnesses(config: &NodeConfig) -> [Option<NodeId>; LINKS_MAX] {
@@ -216,6 +227,7 @@ impl Facts {
         Facts {
             names: Names::of(config),
             link_witnesses: link_witnesses(config),
+            link_nodes: config.links.iter().map(|link| link.nodes.clone()).collect(),
             cards: config.links.iter().map(own_links::LinkInterface::of).collect(),
             source,
             digest: format!("{:08x}", config.digest()),

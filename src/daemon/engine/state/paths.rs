@@ -42,7 +42,8 @@ impl KnownPaths {
 /// The paths to a node or witness.
 pub(crate) fn report(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> Vec<PeerPath> {
     let path = |(link, card): (LinkId, &Option<LinkInterface>)| {
-        let card = card.as_ref().filter(|_| node != snapshot.status.me)?;
+        let card =
+            card.as_ref().filter(|_| node != snapshot.status.me && facts.leads_to(link, node))?;
         Some(PeerPath {
             link: facts.names.link(link).to_owned(),
             interface: card.name()?.to_owned(),

@@ -17,9 +17,9 @@ use latido_platform::clock;
 use latido_platform::mailbox::Sender;
 use latido_platform::thread::lock;
 use serde::{Deserialize, Serialize};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use std::{fs, io};
 
 /// A peer that has been gone for this many seconds has not been switched off for an image.
 const LONG_ALONE: u64 = 3_600;
@@ -214,30 +214,11 @@ struct ThisMachine {
 impl ThisMachine {
     fn now(file: &Path) -> ThisMachine {
         ThisMachine {
-            card: file.ancestors().skip(1).find_map(serial_number).unwrap_or_default(),
+            card: latido_platform::disk_serial::disk_serial(file),
             boot: clock::boot().unwrap_or_default(),
             uptime: i64::try_from(clock::now().micros() / 1_000_000).unwrap_or_default(),
         }
     }
-}
-
-/// The serial number of the card or disk that holds `directory`, which is empty if it has none.
-/// `None`: the directory does not exist.
-fn serial_number(directory: &Path) -> Option<String> {
-    let device = rustix::fs::stat(directory).ok()?.st_dev;
-    let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
-    let mut block = PathBuf::from(format!("/sys/dev/block/{major}:{minor}"));
-    // LVM and LUKS list the device below them.
-    let below = |block: &Path| {
-        fs::read_dir(block.join("slaves")).ok()?.flatten().map(|entry| entry.path()).min()
-    };
-    while let Some(lower) = below(&block) {
-        block = lower;
-    }
-    let disk = if block.join("partition").exists() { block.join("..") } else { block };
-    let files = ["device/cid", "device/serial", "device/wwid", "serial"];
-    let found = files.iter().find_map(|name| fs::read_to_string(disk.join(name)).ok());
-    Some(found.unwrap_or_default().trim().to_owned())
 }
 
 #[cfg(test)]

@@ -48,6 +48,10 @@ impl VoterListFile {
     /// The lists differ by more than one voter, or the file cannot be read.
     pub(crate) fn check(&self) -> Result<VoterListState, String> {
         if !self.matters {
+            // A list from an earlier time under `majority` must not count when that rule returns.
+            if self.file.path().exists() {
+                let _ = self.file.remove();
+            }
             return Ok(VoterListState::InForce);
         }
         let path = self.file.path().display();
@@ -89,7 +93,7 @@ impl VoterListFile {
     }
 }
 
-/// After a reload that adds the first witness: the previous engine's state under the new list. Its
+/// After a reload that adds a third voter: the previous engine's state under the new list. Its
 /// groups keep running for one lease, within which the voters grant them.
 pub(crate) fn carry_over(
     config: &NodeConfig,
@@ -97,8 +101,9 @@ pub(crate) fn carry_over(
     held_until: &mut [Instant],
 ) -> Option<Vec<u8>> {
     let config =
-        Some(config).filter(|it| it.witnesses.len() == 1 && supervisor::is_started_again())?;
-    let before = NodeConfig { witnesses: Vec::new(), ..config.clone() };
+        Some(config).filter(|it| it.voters().count() == 3 && supervisor::is_started_again())?;
+    let nodes = config.nodes.get(..2)?.to_vec();
+    let before = NodeConfig { nodes, witnesses: Vec::new(), ..config.clone() };
     let mut changed = vec![0; MEMORY_MAX];
     let digests = [before.voters_digest(), config.voters_digest()];
     let len = change_voters(memory, digests, &mut changed)?;

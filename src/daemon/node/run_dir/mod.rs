@@ -49,8 +49,7 @@ use std::{fmt, io};
 /// The default runtime directory.
 pub const DEFAULT_DIR: &str = "/run/latido";
 
-/// The default directory for state that must survive a reboot.
-pub const STATE_DIR: &str = "/var/lib/latido";
+pub use latido_config::node_name::STATE_DIR;
 
 /// The lock that `pair`, `adopt` and `apply` hold on each machine while they change it.
 pub const AGENT_LOCK: &str = "/run/latido-agent.lock";

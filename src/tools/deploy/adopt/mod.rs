@@ -12,14 +12,14 @@ mod undo;
 
 pub(super) use inspection::AdoptRequest;
 
-use crate::remote::{AgentSession, KnownHosts, SshTarget, finish, lock_all, progress, wait_until};
+use crate::executor::{Consent, Demand, Goal};
+use crate::remote::{AgentSession, SshTarget, lock_all, progress, wait_until};
 use inspection::NodeReadiness;
-use latido_api::health::HealthState;
 use latido_api::health::health_line;
-use latido_core::io::Phase;
 use latido_inspect::forgotten::FilePurpose;
 use latido_platform::signal::{self, Signals};
 use plan::{AdoptPlan, AdoptedNode};
+use std::cell::OnceCell;
 use std::path::PathBuf;
 
 /// Timeouts for the first heartbeats, for the groups to run, and for reconnecting.
@@ -86,14 +86,6 @@ fn ignore_interruptions() -> Option<Signals> {
     Signals::install(&[signal::HANGUP, signal::INTERRUPT, signal::TERMINATE]).ok()
 }
 
-/// Whether to go ahead with the plan that was shown.
-fn is_confirmed(args: &AdoptOptions) -> Result<bool, String> {
-    if !args.dry_run && !args.yes {
-        crate::console::confirm()?;
-    }
-    Ok(!args.dry_run)
-}
-
 const DRY_RUN: &str = "dry run, nothing was changed";
 
 fn both_run_latido(nodes: &BothNodes) -> Result<bool, String> {
@@ -107,22 +99,27 @@ fn adopt(nodes: &mut BothNodes, args: &AdoptOptions) -> Result<String, String> {
     }
     let mut plan = AdoptPlan::new(nodes, args)?;
     let problems = preflight::run(nodes, &mut plan)?;
-    plan.show(nodes);
+    let uninterrupted = OnceCell::new();
+    let mut steps = plan.preparation(nodes);
+    steps.run(|| {
+        uninterrupted.get_or_init(ignore_interruptions);
+        replace(nodes, &plan)
+    });
+    steps.show();
     for (node, planned) in nodes.iter().zip(&plan.nodes) {
         node.warn_if_forgotten(Some(&planned.draft), &FilePurpose::OF_NODE, &[])?;
     }
     if problems > 0 && !args.force {
         return Err("nothing was changed: fix the problems above, or add --force".to_owned());
     }
-    if !is_confirmed(args)? {
-        return Ok(DRY_RUN.to_owned());
+    // Once a daemon may have been replaced, only `recover` knows the way back.
+    let way_back = |why| if uninterrupted.get().is_some() { why } else { steps.roll_back(why) };
+    let outcome = steps.execute_or(Consent::of(args.dry_run, args.yes), way_back);
+    drop(steps);
+    if uninterrupted.get().is_none() {
+        return outcome.map(|_| DRY_RUN.to_owned());
     }
-    KnownHosts::remember(&nodes[0], &plan.nodes[1].draft.node, &nodes[1]);
-    if let Err(why) = plan.prepare(nodes) {
-        finish(&[&nodes[0], &nodes[1]], Err(why))?;
-    }
-    let _uninterrupted = ignore_interruptions();
-    replace(nodes, &plan).and_then(|()| verify(nodes)).or_else(|why| {
+    outcome.and_then(|_| verify(nodes)).or_else(|why| {
         progress(format_args!("A step has failed. Recovering."));
         let old = plan.program.name();
         match recover(nodes, &plan, args) {
@@ -180,23 +177,15 @@ fn recover(
 /// the closing message.
 fn verify(nodes: &BothNodes) -> Result<String, String> {
     for node in nodes {
+        Goal::new([Demand::Heard]).wait(node, MEET_SECONDS)?;
         wait_until(MEET_SECONDS, &mut || {
-            let is_alone = node.report()?.nodes.iter().any(|it| !it.me && !it.is_heard());
-            let waits = is_alone || node.read(&replacement::awaiting_peer())?.is_some();
+            let waits = node.read(&replacement::awaiting_peer())?.is_some();
             Ok(waits.then(|| node.error("no heartbeats arrive from the other node")))
         })?;
     }
-    wait_until(SERVE_SECONDS, &mut || {
-        let groups = nodes[0].report()?.groups;
-        let mut wanted = groups.iter().filter(|group| !group.stopped_by_hand);
-        Ok(wanted.find(|group| group.state != Phase::Running).map(health_line))
-    })?;
+    Goal::new([Demand::Running]).wait(&nodes[0], SERVE_SECONDS)?;
     // Briefly wait for link and check results, which affect only the closing message.
-    let _ = wait_until(5, &mut || {
-        let mut status = nodes[0].report()?;
-        let unsettled = status.groups.iter().find(|it| it.health.state != HealthState::Serving);
-        Ok(unsettled.map(health_line).or(status.problems.pop()))
-    });
+    let _ = Goal::new([Demand::Serving, Demand::NoProblem]).wait(&nodes[0], 5);
     let status = nodes[0].report()?;
     let mut lines = vec![format!("Latido is running on {} and {}", nodes[0].name, nodes[1].name)];
     lines.extend(status.groups.iter().map(health_line));

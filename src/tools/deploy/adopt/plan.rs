@@ -2,14 +2,16 @@
 use super::inspection::OldNode;
 use super::replacement::{self, DROP_IN};
 use super::{AdoptOptions, AdoptRequest, BothNodes};
+use crate::executor::Plan;
 use crate::init_system::{SYSUSERS, UNIT};
-use crate::remote::{AgentSession, ConfigDraft, FileContents, PROGRAM, progress};
+use crate::remote::{AgentSession, ConfigDraft, FileContents, KnownHosts, progress};
 use latido_config::{
     GroupConfig, HA_DIR, KEYS_FILE, LATIDO_TOML, NodeConfig, Rule, identity, print_all,
 };
 use latido_core::id::GroupId;
 use latido_import::{HostFiles, KeepalivedNode, KeepalivedVersion, convert_keepalived};
 use latido_inspect::old_daemons::OldProgram;
+use latido_messages::msg;
 use latido_node::run_dir::Adoption;
 use latido_platform::systemd;
 use std::path::Path;
@@ -166,47 +168,41 @@ impl AdoptPlan {
         Ok(())
     }
 
-    pub(super) fn show(&self, nodes: &BothNodes) {
-        let old = self.program.name();
-        progress(format_args!(
-            "\nPlan (the standby is replaced first; until the end there is none):"
-        ));
-        for (node, AdoptedNode { config, adoption, files, .. }) in nodes.iter().zip(&self.nodes) {
-            let mut steps = vec![format!("  {}", node.name)];
-            steps.extend((!node.installed).then(|| format!("install {PROGRAM}")));
-            steps.extend(files.iter().map(|(path, _)| format!("write {path}")));
-            let source =
-                if files.iter().any(|it| it.0 == LATIDO_TOML) { LATIDO_TOML } else { HA_DIR };
-            steps.push(format!("stop and disable {old}; start and enable Latido with {source}"));
-            for (id, group) in
-                GroupId::all().zip(&config.groups).filter(|it| adoption.owned.contains(it.0))
-            {
-                let until =
-                    if adoption.pinned.contains(id) { ", until `latido failback`" } else { "" };
-                steps.push(format!("keep {} running here{until}", group.name));
-            }
-            progress(format_args!("{}", steps.join("\n    ")));
-        }
-    }
-
-    /// Installs everything. If a node reboots now, Latido refuses to start beside the old daemon.
-    pub(super) fn prepare(&self, nodes: &BothNodes) -> Result<(), String> {
+    /// The steps up to the replacement. If a node reboots after them, Latido refuses to start
+    /// beside the old daemon.
+    pub(super) fn preparation<'a>(&'a self, nodes: &'a BothNodes) -> Plan<'a> {
+        let (mut plan, old) = (Plan::new(nodes), self.program.name());
+        plan.run(|| {
+            KnownHosts::remember(&nodes[0], &self.nodes[1].draft.node, &nodes[1]);
+            Ok(())
+        });
         for ((node, planned), peer) in nodes.iter().zip(&self.nodes).zip(nodes.iter().rev()) {
+            let AdoptedNode { config, adoption, files, .. } = planned;
             if !node.installed {
-                node.install_program()?;
+                plan.install_program(node);
             }
-            node.on_rollback(&systemd::command_line(&["daemon-reload"]))?;
-            planned.files.iter().try_for_each(|(path, file)| node.write(path, file))?;
-            let write = |path: &str, text: &str| node.write(path, &FileContents::new(text, 0o644));
-            super::undo::write_record(node, self.program, planned.old.enabled, peer)?;
-            write(&replacement::awaiting_peer(), "")?;
-            write(&replacement::drop_in(self.program), DROP_IN)?;
-            // Ignore a failure: without these accounts, Latido uses spare user IDs.
-            let _ = node.test(&["systemd-sysusers", "latido.conf"]);
-            node.on_rollback(&systemd::command_line(&["disable", "latido"]))?;
-            node.run(&systemd::command_line(&["enable", "latido"]))?;
+            plan.run(|| node.on_rollback(&systemd::command_line(&["daemon-reload"])));
+            files.iter().for_each(|(path, file)| plan.write(node, path, file));
+            let has_file = files.iter().any(|it| it.0 == LATIDO_TOML);
+            let source = if has_file { LATIDO_TOML } else { HA_DIR };
+            plan.on(node, msg!(adopt_step_replace, old, source)).run(move || {
+                let write = |path: &str, text| node.write(path, &FileContents::new(text, 0o644));
+                super::undo::write_record(node, self.program, planned.old.enabled, peer)?;
+                write(&replacement::awaiting_peer(), "")?;
+                write(&replacement::drop_in(self.program), DROP_IN)?;
+                // Ignore a failure: without these accounts, Latido uses spare user IDs.
+                let _ = node.test(&["systemd-sysusers", "latido.conf"]);
+                node.on_rollback(&systemd::command_line(&["disable", "latido"]))?;
+                node.run(&systemd::command_line(&["enable", "latido"])).map(drop)
+            });
+            let groups = GroupId::all().zip(&config.groups);
+            for (id, group) in groups.filter(|it| adoption.owned.contains(it.0)) {
+                let pinned = adoption.pinned.contains(id);
+                plan.on(node, msg!(adopt_step_keep, group = group.name, pinned));
+            }
         }
-        Ok(())
+        plan.note(msg!(adopt_order));
+        plan
     }
 }
 

@@ -69,7 +69,7 @@ pub(super) fn run(nodes: &mut BothNodes, args: &AdoptOptions) -> Result<String, 
         "Plan: stop and disable Latido on both nodes, then start {name} with its own files.\n\
          Groups that Latido runs are stopped, and are unavailable until {name} has started them."
     ));
-    if !super::is_confirmed(args)? {
+    if !crate::executor::Consent::of(args.dry_run, args.yes).obtain()? {
         return Ok(super::DRY_RUN.to_owned());
     }
     let owner = main_owner(nodes)?;

@@ -1,16 +1,17 @@
 //! `latido apply`: copies this node's configuration file and its services' changed files to all
 //! nodes, and reloads them.
 mod drill;
+mod members;
 mod phases;
 mod preflight;
 mod replication;
 mod rollout;
 
-use crate::console::{confirm, console, localized, say};
+use crate::console::{console, localized, say};
+use crate::executor::{Consent, Plan};
 use crate::file_plan::{FileChoice, FilePlan};
 use crate::remote::{
-    AgentSession, ConfigDraft, ConfigSummary, FileContents, KnownHosts, SshTarget, lock_all,
-    test_ports,
+    AgentSession, ConfigDraft, FileContents, KnownHosts, SshTarget, lock_all, test_ports,
 };
 use latido_api::history::Record;
 use latido_api::report::Report;
@@ -18,7 +19,9 @@ use latido_config::LATIDO_TOML;
 use latido_inspect::guards::{GuardOccasion, owned_sync_paths};
 use latido_messages::msg;
 use latido_platform::user::User;
+pub use members::{add_node, remove_node};
 pub(crate) use phases::{connect_all, review, roll_out};
+use rollout::{Rollout, RolloutCommand};
 use std::path::PathBuf;
 
 /// The list of nodes that `--without` skipped, one per line.
@@ -34,6 +37,8 @@ pub struct ApplyOptions {
     pub copy: Vec<PathBuf>,
     /// Skip this node because it is down; repeat the command when it is back.
     pub without: Vec<String>,
+    /// For a new node: Latido for other processors, or directories to search.
+    pub program: Vec<PathBuf>,
     /// Show the changes and check them, but change nothing.
     pub dry_run: bool,
     /// Do not ask for confirmation.
@@ -76,6 +81,11 @@ impl<'a> ApplyTarget<'a> {
     fn draft(&self, file: &FileContents) -> ConfigDraft {
         let node = self.machine.name.clone();
         ConfigDraft { path: self.path.clone(), file: file.clone(), node }
+    }
+
+    /// The new file with the stricter permissions, because it may contain passwords.
+    fn own_copy(&self, new: &FileContents) -> FileContents {
+        FileContents { mode: new.mode & self.on_disk.mode, ..new.clone() }
     }
 
     /// The file to apply.
@@ -133,17 +143,12 @@ pub fn run(args: &ApplyOptions) -> Result<ApplyOutcome, String> {
             return Err(rollout::reject(&ApplyTarget::read(&local)?, &why, args));
         }
     };
-    let unchanged = |why: String| localized(msg!(deploy_unchanged, why));
-    let unreachable = |why: String| localized(msg!(apply_unreachable, why));
-    let (machines, names) = connect(local, &summary, args, unreachable).map_err(unchanged)?;
-    lock_all(&machines)?;
-    let mut targets = Vec::new();
-    for (machine, node) in machines.iter().zip(&names) {
-        targets.push(ApplyTarget::read(machine)?);
-        if !args.dry_run {
-            KnownHosts::remember(&machines[0], node, machine);
-        }
+    if members::is_changed(&ApplyTarget::read(&local)?, &new) {
+        return members::change(vec![local], &new, args);
     }
+    let (machines, names) =
+        connect(vec![local], &summary.nodes, args, unreachable).map_err(unchanged)?;
+    let targets = machines.iter().map(ApplyTarget::read).collect::<Result<Vec<_>, _>>()?;
     if targets[0].new_file(args)?.file.bytes != new.file.bytes {
         return Err(unchanged(localized(msg!(apply_modified, path = new.path))));
     }
@@ -161,32 +166,39 @@ pub fn run(args: &ApplyOptions) -> Result<ApplyOutcome, String> {
         return Ok(ApplyOutcome { text, files: changed });
     }
     preflight::show_changes(&targets, &new.file)?;
-    files.show();
+    let (rollout, by) = (Rollout::new(&targets, &new.file, args), RolloutCommand::Apply);
+    let mut plan = Plan::new(rollout.order(by).iter().map(|it| it.machine)).carrying(&files);
     // The guards would miss the files that are yet to be copied.
     let checks_later = is_new && files.supplies_named();
+    if checks_later {
+        plan.run(|| check(&targets, &new, GuardOccasion::Apply, args));
+    }
+    if is_new {
+        rollout.prepare(&mut plan);
+        rollout.reload(&mut plan, &summary, by);
+    }
+    plan.show();
     if is_new && !checks_later {
-        check(&targets, &new, args)?;
+        check(&targets, &new, GuardOccasion::Apply, args)?;
     }
     let diverged = preflight::warn_if_diverged(&targets, &new.file)?;
-    if args.dry_run {
+    let asks = console().is_some_and(|it| it.is_interactive()) || diverged && !args.force;
+    if !rollout.execute(&plan, Consent::of(args.dry_run, args.yes || !asks), by)? {
         checks_later.then(|| say(msg!(files_unchecked)));
         return Ok(ApplyOutcome { text: localized(msg!(deploy_dry_run)), files: changed });
     }
-    if !args.yes && (console().is_some_and(|it| it.is_interactive()) || diverged && !args.force) {
-        confirm()?;
-    }
-    files.carry_out()?;
-    if checks_later {
-        check(&targets, &new, args).map_err(|why| files.take_back(why))?;
-    }
-    if is_new {
-        rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Apply)
-            .map_err(|why| files.take_back(why))?;
-    }
-    files.keep()?;
+    drop(plan);
     record(&targets, &changed);
     complete(&targets, (&new, is_new), files, args)?;
     Ok(ApplyOutcome { text: localized(msg!(apply_done, nodes = names.join(", "))), files: changed })
+}
+
+fn unchanged(why: String) -> String {
+    localized(msg!(deploy_unchanged, why))
+}
+
+fn unreachable(why: String) -> String {
+    localized(msg!(apply_unreachable, why))
 }
 
 /// The steps after all nodes have the files: replication, and the drill.
@@ -200,7 +212,8 @@ fn complete(
     for node in &args.without {
         say(msg!(apply_skipped, node));
     }
-    replication::set_up(targets, new, args)?;
+    let running = targets.iter().filter(|it| it.status.is_some()).map(|it| it.machine);
+    replication::set_up(&targets[0], running.collect(), new, args)?;
     let mut groups = files.groups();
     groups.extend(drill::changed_groups(&targets[0], new));
     drill::offer(&targets[0], &Vec::from_iter(groups), args)
@@ -216,10 +229,10 @@ fn complete(
 fn check(
     targets: &[ApplyTarget<'_>],
     new: &ConfigDraft,
+    occasion: GuardOccasion,
     args: &ApplyOptions,
 ) -> Result<(), String> {
-    let unchanged = |why: String| localized(msg!(deploy_unchanged, why));
-    if preflight::has_problems(targets, &new.file, GuardOccasion::Apply, args).map_err(unchanged)? {
+    if preflight::has_problems(targets, &new.file, occasion, args).map_err(unchanged)? {
         return Err(rollout::reject(&targets[0], &localized(msg!(deploy_fix_or_force)), args));
     }
     test_ports(&Vec::from_iter(targets.iter().map(|it| it.machine)), new).map_err(unchanged)
@@ -273,7 +286,7 @@ fn up_to_date(
 }
 
 fn open(destination: Option<&SshTarget>, args: &ApplyOptions) -> Result<AgentSession, String> {
-    let mut machine = AgentSession::open(destination, &[])?;
+    let mut machine = AgentSession::open(destination, &args.program)?;
     machine.runtime_dir = args.runtime_dir.display().to_string();
     // Use the running daemon's name, which `--node` may have set.
     if let Some(status) = machine.status()? {
@@ -282,38 +295,39 @@ fn open(destination: Option<&SshTarget>, args: &ApplyOptions) -> Result<AgentSes
     Ok(machine)
 }
 
-/// Starts an agent on all other nodes. Returns all nodes, this one first, and their names.
+/// Adds an agent on each other one of `nodes` to `machines`, which begin with this node, and locks
+/// them all. Also returns their names in the file.
 fn connect(
-    local: AgentSession,
-    summary: &ConfigSummary,
+    mut machines: Vec<AgentSession>,
+    nodes: &[String],
     args: &ApplyOptions,
     unreachable: fn(String) -> String,
 ) -> Result<(Vec<AgentSession>, Vec<String>), String> {
-    let (status, known) = (local.status()?, KnownHosts::read(&local)?);
-    if let Some(node) = args.without.iter().find(|node| !summary.nodes.contains(node)) {
-        return Err(localized(msg!(apply_unknown_node, node, nodes = summary.nodes.join(", "))));
+    let (status, known) = (machines[0].status()?, KnownHosts::read(&machines[0])?);
+    if let Some(node) = args.without.iter().find(|node| !nodes.contains(node)) {
+        return Err(localized(msg!(apply_unknown_node, node, nodes = nodes.join(", "))));
     }
-    let (mut machines, mut names) = (vec![local], vec![summary.node.clone()]);
+    let name_of = |it: &AgentSession| Some(&nodes[latido_config::position_of(nodes, &it.name)?]);
+    let mut names = Vec::from_iter(machines.iter().filter_map(name_of).cloned());
     let mut given = args.hosts.iter().cloned();
     loop {
         let wanted = |node: &&String| !names.contains(node) && !args.without.contains(node);
-        let destination = match (given.next(), summary.nodes.iter().find(wanted)) {
+        let destination = match (given.next(), nodes.iter().find(wanted)) {
             (Some(destination), _) => destination,
             (None, Some(node)) => known.get_or_guess(node, status.as_ref())?,
-            (None, None) => return Ok((machines, names)),
+            (None, None) => break,
         };
         let machine = open(Some(&destination), args).map_err(unreachable)?;
-        let node = latido_config::position_of(&summary.nodes, &machine.name);
-        let node = node.map(|index| &summary.nodes[index]).filter(wanted).cloned();
-        let Some(node) = node else {
-            let name = &machine.name;
-            return Err(localized(msg!(
-                apply_wrong_machine,
-                destination = destination.to_string(),
-                name
-            )));
+        let Some(node) = name_of(&machine).filter(wanted).cloned() else {
+            let (destination, name) = (destination.to_string(), &machine.name);
+            return Err(localized(msg!(apply_wrong_machine, destination, name)));
         };
         machines.push(machine);
         names.push(node);
     }
+    lock_all(&machines)?;
+    for (machine, node) in machines.iter().zip(&names).filter(|_| !args.dry_run) {
+        KnownHosts::remember(&machines[0], node, machine);
+    }
+    Ok((machines, names))
 }

@@ -1,7 +1,9 @@
 //! `apply` in three phases, for commands that do their own work between the checks and the rollout.
-use super::{ApplyOptions, ApplyTarget, connect, open, preflight, rollout};
+use super::rollout::{Rollout, RolloutCommand};
+use super::{ApplyOptions, ApplyTarget, connect, open, preflight};
 use crate::console::localized;
-use crate::remote::{AgentSession, ConfigDraft, KnownHosts, lock_all, test_ports};
+use crate::executor::{Consent, Plan};
+use crate::remote::{AgentSession, ConfigDraft, test_ports};
 use latido_inspect::guards::GuardOccasion;
 use latido_messages::msg;
 
@@ -9,13 +11,9 @@ use latido_messages::msg;
 pub(crate) fn connect_all(args: &ApplyOptions) -> Result<(Vec<AgentSession>, ConfigDraft), String> {
     let local = open(None, args)?;
     let summary = local.summarise(&ApplyTarget::read(&local)?.new_file(args)?)?;
-    let (machines, names) = connect(local, &summary, args, |why| {
+    let (machines, _) = connect(vec![local], &summary.nodes, args, |why| {
         format!("{why}. All nodes must be running. To name a destination: `--host USER@HOST`")
     })?;
-    lock_all(&machines)?;
-    for (machine, node) in machines.iter().zip(&names).filter(|_| !args.dry_run) {
-        KnownHosts::remember(&machines[0], node, machine);
-    }
     // Read the file again: the previous holder of the lock may have changed it.
     let new = ApplyTarget::read(&machines[0])?.new_file(args)?;
     Ok((machines, new))
@@ -57,5 +55,9 @@ pub(crate) fn roll_out(
 ) -> Result<(), String> {
     let Some(targets) = targets(machines, new)? else { return Ok(()) };
     let summary = machines[0].summarise(new)?;
-    rollout::run(&targets, &new.file, &summary, args, rollout::RolloutCommand::Volume)
+    let (rollout, by) = (Rollout::new(&targets, &new.file, args), RolloutCommand::Volume);
+    let mut plan = Plan::new(machines);
+    rollout.prepare(&mut plan);
+    rollout.reload(&mut plan, &summary, by);
+    rollout.execute(&plan, Consent::Given, by).map(drop)
 }

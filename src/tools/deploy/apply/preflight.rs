@@ -4,7 +4,8 @@ use super::{ApplyOptions, ApplyTarget};
 use crate::console::{localized, say};
 use crate::remote::{ChangeQuery, FileContents};
 use latido_inspect::forgotten::FilePurpose;
-use latido_inspect::guards::{GuardOccasion, Objection, ObjectionWeight};
+use latido_inspect::guards::GuardOccasion;
+use latido_inspect::{Finding, FindingLevel};
 use latido_messages::{Message, msg};
 
 /// Prints each distinct diff once.
@@ -100,12 +101,12 @@ pub(super) fn has_problems(
 }
 
 /// Prints a node's objections, and returns the number of problems.
-fn show(target: &ApplyTarget<'_>, objections: &[Objection]) -> Result<usize, String> {
+fn show(target: &ApplyTarget<'_>, objections: &[Finding]) -> Result<usize, String> {
     let machine = target.machine;
-    if let Some(it) = objections.iter().find(|it| it.weight == ObjectionWeight::Refusal) {
+    if let Some(it) = objections.iter().find(|it| it.level == FindingLevel::Refusal) {
         return Err(machine.error(&localized(Message::join([&it.what, &it.fix], "; "))));
     }
-    for objection @ Objection { what, fix, .. } in objections {
+    for objection @ Finding { what, fix, .. } in objections {
         say(msg!(deploy_finding, node = machine.name, serious = objection.stops(), what, fix));
     }
     Ok(objections.iter().filter(|it| it.stops()).count())

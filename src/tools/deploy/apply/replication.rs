@@ -1,7 +1,7 @@
 //! The exchange of keys that a new `[[sync]]` needs, and the wait for its first copy.
 use super::{ApplyOptions, ApplyTarget};
 use crate::console::{console, localized, say};
-use crate::remote::{ConfigDraft, wait_until};
+use crate::remote::{AgentSession, ConfigDraft, wait_until};
 use latido_api::CopyReport;
 use latido_api::report::GroupReport;
 use latido_core::replica::Integrity;
@@ -21,24 +21,24 @@ fn partners(draft: &ConfigDraft) -> BTreeSet<(String, String)> {
     pairs.filter(|(a, b)| a != b).map(names).collect()
 }
 
-/// Runs `latido sync setup` on the nodes, if `new` gives them new partners.
+/// Runs `latido sync setup` on the running `nodes`, if `new` gives them new partners.
 pub(super) fn set_up(
-    targets: &[ApplyTarget<'_>],
+    local: &ApplyTarget<'_>,
+    mut nodes: Vec<&AgentSession>,
     new: &ConfigDraft,
     args: &ApplyOptions,
 ) -> Result<(), String> {
     let wanted = partners(new);
-    if wanted.is_subset(&partners(&targets[0].draft(targets[0].old_file()))) {
+    if wanted.is_subset(&partners(&local.draft(local.old_file()))) {
         return Ok(());
     }
     let names = BTreeSet::from_iter(wanted.iter().map(|(node, _)| node));
-    let running = targets.iter().filter(|it| it.status.is_some()).map(|it| it.machine);
-    let nodes = Vec::from_iter(running.filter(|machine| names.contains(&machine.name)));
+    nodes.retain(|machine| names.contains(&machine.name));
     if nodes.len() < names.len() {
         say(msg!(apply_sync_later));
         return Ok(());
     }
-    let daemon = format!("--runtime-dir={}", targets[0].machine.runtime_dir);
+    let daemon = format!("--runtime-dir={}", local.machine.runtime_dir);
     let failed = |why: String| localized(msg!(apply_sync_failed, why));
     let mut shown = BTreeSet::new();
     for node in &nodes {

@@ -1,10 +1,11 @@
 //! The rolling reload of all nodes, with a rollback everywhere if a group's health degrades.
 use super::{ApplyOptions, ApplyTarget, SKIPPED};
 use crate::console::{localized, say};
-use crate::remote::{AgentSession, ConfigSummary, FileContents, finish, wait_until};
-use latido_api::health::HealthState;
-use latido_api::report::{GroupReport, NodeReport, Report};
-use latido_messages::{ids, msg};
+use crate::executor::{Consent, Demand, Goal, Plan, describe, has_failed, is_serving};
+use crate::members::owns_a_group;
+use crate::remote::{ConfigSummary, FileContents};
+use latido_messages::msg;
+use std::cell::Cell;
 
 /// The command that rolls a file out.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,62 +26,107 @@ fn retry_hint(local: &ApplyTarget<'_>) -> String {
 /// reboot. Returns the full error message.
 pub(super) fn reject(local: &ApplyTarget<'_>, why: &str, args: &ApplyOptions) -> String {
     let restore = || save_edits(std::slice::from_ref(local), &local.on_disk);
+    let is_unedited = local.loaded.as_ref().is_some_and(|it| it.bytes == local.on_disk.bytes);
     match args.file {
         Some(_) => localized(msg!(deploy_unchanged, why)),
+        None if is_unedited => localized(msg!(deploy_unchanged, why)),
         None if !args.dry_run && restore() == Ok(true) => format!("{why}\n{}", retry_hint(local)),
         None => localized(msg!(apply_still_edited, why)),
     }
 }
 
-pub(super) fn run(
-    targets: &[ApplyTarget<'_>],
-    new: &FileContents,
-    summary: &ConfigSummary,
-    args: &ApplyOptions,
-    command: RolloutCommand,
-) -> Result<(), String> {
-    let saved = save_edits(targets, new).map_err(|why| localized(msg!(apply_still_edited, why)))?;
-    let (local, edited) = (&targets[0], targets[0].edited_path());
-    if saved {
-        say(msg!(apply_applying, edited));
+/// The way of a new file to the nodes that have an old one.
+pub(super) struct Rollout<'a> {
+    pub(super) targets: &'a [ApplyTarget<'a>],
+    pub(super) new: &'a FileContents,
+    pub(super) args: &'a ApplyOptions,
+    /// Whether this node's edits have been moved to a separate file; `None`: not begun.
+    saved: Cell<Option<bool>>,
+}
+
+impl<'a> Rollout<'a> {
+    pub(super) fn new(
+        targets: &'a [ApplyTarget<'a>],
+        new: &'a FileContents,
+        args: &'a ApplyOptions,
+    ) -> Self {
+        Rollout { targets, new, args, saved: Cell::new(None) }
     }
-    let mut order: Vec<&ApplyTarget<'_>> = targets.iter().collect();
-    order.sort_by_key(|target| match command {
-        RolloutCommand::Apply => !owns_a_group(target),
-        RolloutCommand::Volume => target.machine.destination.is_some(),
-    });
-    let force = args.force || passes_stopped_node(targets, summary);
-    let update_all = || {
-        for target in &order {
-            keep_records(target, new, &args.without)?;
-            update(target, new, args.wait, force)?;
-            let expect =
-                Expectation { checks: &summary.checks, new_groups: false, recovers: false };
-            verify(target, &expect, args.wait)?;
-        }
-        let expect =
-            Expectation { checks: &summary.checks, new_groups: !args.force, recovers: false };
-        order.iter().try_for_each(|target| verify(target, &expect, args.wait))
-    };
-    let machines: Vec<&AgentSession> = order.iter().map(|target| target.machine).collect();
-    let Err(mut why) = finish(&machines, update_all()) else {
-        if local.machine.read(&edited)?.is_some_and(|file| file.bytes == new.bytes) {
-            local.machine.run(&["rm", "--", &edited])?;
-        }
-        let status = local.machine.status()?.unwrap_or_default();
-        for group in &status.groups {
-            say(describe(group, &status).into());
-        }
-        return Ok(());
-    };
-    let expect = Expectation { checks: &[], new_groups: false, recovers: true };
-    if let Err(still) = verify(local, &expect, args.wait) {
-        why += &localized(msg!(apply_after_rollback, still));
+
+    /// The nodes in the order of their reloads.
+    pub(super) fn order(&self, command: RolloutCommand) -> Vec<&'a ApplyTarget<'a>> {
+        let mut order = Vec::from_iter(self.targets);
+        order.sort_by_key(|target| match command {
+            RolloutCommand::Apply => !target.status.as_ref().is_some_and(owns_a_group),
+            RolloutCommand::Volume => target.machine.destination.is_some(),
+        });
+        order
     }
-    if saved && command == RolloutCommand::Apply {
-        why += &format!("\n{}", retry_hint(local));
+
+    /// Plans to set unapplied edits aside, and to save the old file. This commits, so it comes
+    /// before all that a rollback is to undo.
+    pub(super) fn prepare(&'a self, plan: &mut Plan<'a>) {
+        plan.run(move || {
+            let saved = save_edits(self.targets, self.new);
+            self.saved.set(Some(saved.map_err(|why| localized(msg!(apply_still_edited, why)))?));
+            if self.saved.get() == Some(true) {
+                say(msg!(apply_applying, edited = self.targets[0].edited_path()));
+            }
+            self.targets.iter().try_for_each(|it| keep_records(it, self.new, &self.args.without))
+        });
     }
-    Err(why)
+
+    /// Plans the reload of one node after the other.
+    pub(super) fn reload(&self, plan: &mut Plan<'a>, summary: &ConfigSummary, by: RolloutCommand) {
+        let Rollout { targets, new, args, .. } = *self;
+        let force = args.force || passes_stopped_node(targets, summary);
+        let checks = Demand::Checked(summary.checks.clone());
+        let mut demands = vec![Demand::Unharmed, Demand::Serving, checks, Demand::Heard];
+        let wait = |plan: &mut Plan<'a>, target: &'a ApplyTarget<'a>, demands: &[Demand]| {
+            let goal = target.status.as_ref().map(|before| Goal::new(demands).as_before(before));
+            goal.into_iter().for_each(|goal| plan.wait(target.machine, goal, args.wait));
+        };
+        for target in self.order(by) {
+            plan.on(target.machine, msg!(deploy_step_write, path = target.path));
+            target.status.is_some().then(|| plan.on(target.machine, msg!(deploy_step_reload)));
+            plan.run(move || update(target, new, args.wait, force));
+            wait(plan, target, &demands);
+        }
+        // A new group might not start until all nodes have it.
+        demands.extend((!args.force).then_some(Demand::NewGroups));
+        self.order(by).into_iter().for_each(|target| wait(plan, target, &demands));
+    }
+
+    /// Executes the plan, and shows the groups. Returns `false` for a dry run.
+    pub(super) fn execute(
+        &self,
+        plan: &Plan<'_>,
+        consent: Consent,
+        by: RolloutCommand,
+    ) -> Result<bool, String> {
+        let (local, edited) = (&self.targets[0], self.targets[0].edited_path());
+        let way_back = |why| {
+            let mut why = plan.roll_back(why);
+            let before = local.status.as_ref().filter(|_| self.saved.get().is_some());
+            let goal = before.map(|before| Goal::new([Demand::Serving]).as_before(before));
+            if let Some(Err(still)) = goal.map(|goal| goal.wait(local.machine, self.args.wait)) {
+                why += &localized(msg!(apply_after_rollback, still));
+            }
+            if self.saved.get() == Some(true) && by == RolloutCommand::Apply {
+                why += &format!("\n{}", retry_hint(local));
+            }
+            why
+        };
+        let is_done = plan.execute_or(consent, way_back)?;
+        if self.saved.get().is_some() {
+            if local.machine.read(&edited)?.is_some_and(|file| file.bytes == self.new.bytes) {
+                local.machine.run(&["rm", "--", &edited])?;
+            }
+            let status = local.machine.status()?.unwrap_or_default();
+            status.groups.iter().for_each(|group| say(describe(group, &status).into()));
+        }
+        Ok(is_done)
+    }
 }
 
 /// Whether a reload would refuse to rename a synced group because Latido is stopped on a node,
@@ -89,11 +135,6 @@ fn passes_stopped_node(targets: &[ApplyTarget<'_>], new: &ConfigSummary) -> bool
     let mut synced = targets.iter().flat_map(|it| &it.status).flat_map(|status| &status.syncs);
     targets.iter().any(|target| target.status.is_none())
         && synced.any(|sync| !new.synced.contains(&sync.group))
-}
-
-fn owns_a_group(target: &ApplyTarget<'_>) -> bool {
-    let Some(status) = &target.status else { return false };
-    status.groups.iter().any(|group| group.owner.as_ref() == Some(&status.node))
 }
 
 /// Moves unapplied edits to a separate file and restores the loaded one, so that a rollback or
@@ -162,9 +203,7 @@ fn update(
     seconds: u32,
     force: bool,
 ) -> Result<(), String> {
-    let ApplyTarget { machine, path, on_disk, status, .. } = target;
-    // Use the stricter permissions, because the file may contain passwords.
-    let file = FileContents { mode: new.mode & on_disk.mode, ..new.clone() };
+    let (ApplyTarget { machine, path, status, .. }, file) = (target, target.own_copy(new));
     let Some(status) = status else {
         machine.write(path, &file)?;
         machine.run(&["latido", "check", "--config", path])?;
@@ -185,101 +224,4 @@ fn update(
     let output = machine.wait()?;
     say(msg!(apply_reloaded, node = machine.name, result = output.lines().last().unwrap_or("")));
     Ok(())
-}
-
-/// The state that a node must reach. Problems that existed before the change are tolerated.
-struct Expectation<'a> {
-    /// The number of checks in each group. All must have passed since the reload.
-    checks: &'a [(String, usize)],
-    /// Whether new groups must be serving. They might not start until all nodes have the new
-    /// configuration.
-    new_groups: bool,
-    /// Whether a failure is expected to clear, as after a rollback.
-    recovers: bool,
-}
-
-fn verify(target: &ApplyTarget<'_>, expect: &Expectation<'_>, seconds: u32) -> Result<(), String> {
-    let (machine, Some(before)) = (target.machine, &target.status) else { return Ok(()) };
-    wait_until(seconds, &mut || {
-        let missing = expect.missing(before, &machine.report()?);
-        missing.map(|it| it.map(|what| machine.error(&what))).map_err(|why| machine.error(&why))
-    })
-}
-
-impl Expectation<'_> {
-    /// Describes an unmet expectation, if any. Fails if waiting would only prolong an outage.
-    fn missing(&self, before: &Report, now: &Report) -> Result<Option<String>, String> {
-        let was_heard = |name| peers(before).any(|it| it.name == name && it.is_heard());
-        let lost = peers(now).find(|peer| !peer.is_heard() && was_heard(peer.name.as_str()));
-        let lost = lost.filter(|_| !self.recovers);
-        let mut missing = lost.map(|peer| localized(msg!(deploy_not_heard, node = peer.name)));
-        for group in &now.groups {
-            let old = predecessor(group, before, now);
-            if !old.map_or(self.new_groups, is_serving) || group.stopped_by_hand {
-                continue;
-            }
-            let failed = has_failed(group) && !old.is_some_and(has_failed);
-            if !self.recovers && (failed || group.health.state == HealthState::Failing) {
-                return Err(describe(group, now));
-            }
-            let results = group.resources.iter().flat_map(|resource| &resource.checks);
-            let wanted = self.checks.iter().find(|(name, _)| *name == group.name);
-            let wanted = wanted.filter(|_| group.owner.as_ref() == Some(&now.node));
-            if !is_serving(group) {
-                missing = Some(describe(group, now));
-            } else if results.filter(|check| check.ok).count() < wanted.map_or(0, |it| it.1)
-                || wanted.is_some() && awaits_tracked_check(group, now)
-            {
-                missing =
-                    Some(localized(msg!(apply_checks_pending, health = describe(group, now))));
-            }
-        }
-        Ok(missing)
-    }
-}
-
-/// Whether a tracked check of `group` still has its result from before the reload.
-fn awaits_tracked_check(group: &GroupReport, now: &Report) -> bool {
-    let own = now.conditions.iter().filter(|it| it.needed_by.contains(&group.name));
-    let mut answers = own.filter_map(|it| now.messages.get(&it.why).part("text"));
-    answers.any(|answer| answer.is(ids::tracking_inherited))
-}
-
-/// Finds `group` in the report from before the change. Matches by name or, if the group ran on this
-/// node and was renamed, by a shared resource.
-fn predecessor<'a>(
-    group: &GroupReport,
-    before: &'a Report,
-    now: &Report,
-) -> Option<&'a GroupReport> {
-    let was_renamed = |old: &&GroupReport| {
-        old.owner.as_ref() == Some(&now.node)
-            && now.groups.iter().all(|new| new.name != old.name)
-            && old.resources.iter().any(|it| group.resources.iter().any(|new| new.name == it.name))
-    };
-    let same_name = before.groups.iter().find(|old| old.name == group.name);
-    same_name.or_else(|| before.groups.iter().find(was_renamed))
-}
-
-fn peers(status: &Report) -> impl Iterator<Item = &NodeReport> {
-    status.nodes.iter().chain(&status.witnesses).filter(|node| !node.me)
-}
-
-fn is_serving(group: &GroupReport) -> bool {
-    group.health.state == HealthState::Serving
-}
-
-fn has_failed(group: &GroupReport) -> bool {
-    group.failed_here || group.failing
-}
-
-fn describe(group: &GroupReport, status: &Report) -> String {
-    let mut text = crate::console::health_text(group, status);
-    for resource in &group.resources {
-        let check = resource.checks.iter().find(|check| !check.ok).map(|check| &check.text);
-        if let Some(why) = check.or(resource.last_failure.as_ref().filter(|_| has_failed(group))) {
-            text += &format!("; {}: {why}", resource.name);
-        }
-    }
-    text
 }

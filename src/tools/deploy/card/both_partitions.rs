@@ -2,9 +2,9 @@
 use super::{CardSteps, read, refuse_faults, remarks, uart, write};
 use crate::init_system::{SYSUSERS, TMPFILES, UNIT};
 use latido_config::{Diagnostic, KEYS_FILE, LATIDO_TOML, check_keys};
+use latido_inspect::FindingLevel;
 use latido_inspect::board::Profile;
 use latido_inspect::card::{BootFiles, CardView, NodeFolder, judge};
-use latido_inspect::doctor::FindingLevel;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::{fs, io};

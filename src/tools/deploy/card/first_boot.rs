@@ -6,8 +6,9 @@ use super::joining::{self, JoinOutcome};
 use super::new_key::{self, KeyReplacement, PRIVATE_KEY};
 use super::{refuse_faults, remarks, uart, write};
 use crate::console::progress;
+use crate::executor::{Consent, Plan};
 use crate::init_system::{InitAction, LatidoService};
-use crate::remote::{AgentSession, ConfigDraft, FileContents, finish, lock_all};
+use crate::remote::{AgentSession, ConfigDraft, FileContents, lock_all};
 use latido_config::{KEYS_FILE, LATIDO_TOML};
 use latido_inspect::board::{Profile, detect};
 use latido_inspect::card::{
@@ -174,7 +175,7 @@ impl FolderInstallation<'_> {
         if let Some(why) = joining::obstacle(machine, draft)? {
             return Ok(JoinOutcome::Waiting(why));
         }
-        finish(&[machine], install(machine, service, (folder, draft)))?;
+        installation(service, (folder, draft))?.execute(Consent::Given)?;
         let secrets = self.dir.join(CONFIG_DIR);
         wipe(&secrets).map_err(|error| format!("cannot erase {}: {error}", secrets.display()))?;
         joining::join(machine, service, draft, self.profile.as_ref())
@@ -186,18 +187,18 @@ fn mode_of(bytes: &[u8]) -> u32 {
     if bytes.starts_with(b"#!") || bytes.starts_with(b"\x7fELF") { 0o755 } else { 0o600 }
 }
 
-/// Installs what is not there yet. Each file is on the disk before the next is written.
-fn install(
-    machine: &AgentSession,
-    service: LatidoService<'_>,
+/// The plan for what is not there yet. Each file is on the disk before the next is written.
+fn installation<'a>(
+    service: LatidoService<'a>,
     (folder, draft): (&NodeFolder, &ConfigDraft),
-) -> Result<(), String> {
+) -> Result<Plan<'a>, String> {
+    let (machine, mut plan) = (service.machine, Plan::new([service.machine]));
     if !machine.installed {
-        machine.install_program()?;
+        plan.install_program(machine);
     }
     // An enabled service means that this node has met its peer, which a new one has not.
     if folder.has_key() && service.is(InitAction::IsEnabled)? {
-        service.run(InitAction::Disable)?;
+        plan.run(move || service.run(InitAction::Disable).map(drop));
     }
     let mut files = service.missing_files()?;
     if folder.has_key() && !Path::new(PRIVATE_KEY).exists() {
@@ -207,8 +208,11 @@ fn install(
         let file = FileContents { mode: mode_of(bytes), bytes: bytes.clone() };
         files.push((path.display().to_string(), file));
     }
-    files.iter().try_for_each(|(path, file)| machine.write(path, file))?;
-    if files.is_empty() { Ok(()) } else { service.run(InitAction::Reread).map(drop) }
+    files.iter().for_each(|(path, file)| plan.write(machine, path, file));
+    if !files.is_empty() {
+        plan.run(move || service.run(InitAction::Reread).map(drop));
+    }
+    Ok(plan)
 }
 
 /// Overwrites and deletes the files that anybody could read on this partition. The key goes first,

@@ -4,13 +4,14 @@
 //! keys or a firewall stands between them. So its daemon runs only for less than `initial_dead`,
 //! again and again, and is enabled once it has heard the peer.
 use crate::console::{health_text, problem_lines};
+use crate::executor::{Consent, Demand, Goal, Plan};
 use crate::init_system::{InitAction, LatidoService};
-use crate::remote::{AgentSession, ConfigDraft, InspectionOptions, finish, wait_until};
-use latido_api::health::HealthState;
+use crate::remote::{AgentSession, ConfigDraft, InspectionOptions, wait_until};
 use latido_api::report::{NodeReport, Report};
-use latido_config::Medium;
+use latido_config::{Medium, NodeConfig};
 use latido_inspect::board::Profile;
 use latido_inspect::card::uses_header;
+use std::cell::OnceCell;
 use std::net::UdpSocket;
 use std::time::Duration;
 
@@ -89,42 +90,52 @@ pub(super) fn join(
     let pins = is_wired.map(|it| format!("\nThe serial cable on this board: {}", it.uart.pins));
     // A node that is enabled has met its peer before a power cut.
     if !service.is(InitAction::IsEnabled)? {
-        let seconds = MEETING.min(config.timing.initial_dead * 2 / 3).as_secs();
-        let heard = || Ok(peer(&machine.report()?).is_none().then(String::new));
-        if let Err(why) = service.start() {
-            return finish(&[machine], Err(why)).map(|()| JoinOutcome::Waiting(String::new()));
-        }
-        let is_heard = wait_until(u32::try_from(seconds).unwrap_or(0), &mut || heard()).is_ok();
-        // Leave a second machine with this name the time to be heard. After a silence it has had
-        // that time, and the daemon must stop before `initial_dead`.
-        if is_heard {
-            std::thread::sleep(config.timing.interval * 3);
-        }
-        let status = machine.report()?;
-        if status.namesake.is_some() {
-            machine.roll_back()?;
-            return Err(format!(
-                "another machine runs as {} too: its card has the same folder. Write one of the \
-                 two cards again, with the other node's folder",
-                draft.node
-            ));
-        } else if !is_heard {
-            let why = silence(&status, &draft.node);
-            machine.roll_back()?;
-            return Ok(JoinOutcome::Waiting(why + &pins.unwrap_or_default()));
-        }
-        finish(&[machine], service.enable())?;
+        let silent = OnceCell::new();
+        let mut plan = Plan::new([machine]);
+        plan.start(service);
+        plan.run(|| meet(machine, (&config, &draft.node), &silent));
+        plan.enable(service);
+        let quietly = |why| machine.roll_back().err().unwrap_or(why);
+        match (plan.execute_or(Consent::Given, quietly), silent.get()) {
+            (Err(why), Some(())) if machine.status()?.is_none() => {
+                return Ok(JoinOutcome::Waiting(why + &pins.unwrap_or_default()));
+            }
+            (outcome, _) => outcome?,
+        };
     }
     service.run(InitAction::Start)?;
+    let links = Demand::LinksUp(config.links.iter().map(|link| link.name.clone()).collect());
+    let settled = Goal::new([Demand::Heard, links, Demand::Serving]).among(config.nodes.clone());
     // The report says what is still missing afterwards.
-    let _ =
-        wait_until(SETTLE_SECONDS, &mut || Ok((!is_settled(&machine.report()?)).then(String::new)));
+    let _ = settled.wait(machine, SETTLE_SECONDS);
     report(machine, draft, pins).map(JoinOutcome::Joined)
 }
 
-fn is_settled(status: &Report) -> bool {
-    peer(status).is_some_and(|peer| peer.links.iter().all(|link| link.state.as_str() == "up"))
-        && status.groups.iter().all(|group| group.health.state == HealthState::Serving)
+/// Waits for a peer. Sets `silent` if the error is only that none was heard.
+fn meet(
+    machine: &AgentSession,
+    (config, node): (&NodeConfig, &str),
+    silent: &OnceCell<()>,
+) -> Result<(), String> {
+    let seconds = MEETING.min(config.timing.initial_dead * 2 / 3).as_secs();
+    let mut heard = || Ok(peer(&machine.report()?).is_none().then(String::new));
+    let is_heard = wait_until(u32::try_from(seconds).unwrap_or(0), &mut heard).is_ok();
+    // Leave a second machine with this name the time to be heard. After a silence it has had that
+    // time, and the daemon must stop before `initial_dead`.
+    if is_heard {
+        std::thread::sleep(config.timing.interval * 3);
+    }
+    let status = machine.report()?;
+    if status.namesake.is_some() {
+        return Err(format!(
+            "another machine runs as {node} too: its card has the same folder. Write one of the \
+             two cards again, with the other node's folder"
+        ));
+    } else if !is_heard {
+        silent.get_or_init(|| ());
+        return Err(silence(&status, node));
+    }
+    Ok(())
 }
 
 /// Why no peer is heard. The text has no times, so that it is saved only once.

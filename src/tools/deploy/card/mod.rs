@@ -19,7 +19,7 @@ pub use first_boot::install_folder;
 pub use folders::{FolderOptions, new_folders};
 
 use latido_config::{Durability, NewFile};
-use latido_inspect::doctor::{Finding, FindingLevel};
+use latido_inspect::{Finding, FindingLevel};
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -30,8 +30,8 @@ pub type CardSteps = Vec<String>;
 
 /// The findings that a person should read, one on each line with its fix.
 fn remarks(findings: &[Finding]) -> Vec<String> {
-    let line = |found: &Finding| match (found.level, found.fix.as_str()) {
-        (FindingLevel::Note, "") => found.what.clone(),
+    let line = |found: &Finding| match (found.level, &*found.fix) {
+        (FindingLevel::Note, "") => found.what.to_string(),
         (level, fix) => format!("{}: {}; {fix}", level.word(), found.what),
     };
     findings.iter().filter(|it| it.level > FindingLevel::Good).map(line).collect()

@@ -108,7 +108,7 @@ fn probe_seconds(surveys: &[Survey]) -> u32 {
 
 /// Finds the interface in the floating address's subnet. With `may_be_routed`, as for a witness,
 /// falls back to the interface with a route to that address.
-pub(super) fn lan_port<'a>(
+pub(crate) fn lan_port<'a>(
     machine: &AgentSession,
     survey: &'a Survey,
     may_be_routed: bool,

@@ -1,8 +1,11 @@
-//! The steps of `latido pair` that change a machine. Each registers its undo before it acts.
-use super::plan::{MachinePlan, PairPlan};
-use crate::console::{localized, say};
-use crate::init_system::{InitAction, InitSystem};
-use crate::remote::{AgentSession, FileContents, LinkEnd};
+//! The steps of `latido pair`.
+use super::plan::PairPlan;
+use crate::executor::Plan;
+use crate::file_plan::FilePlan;
+use crate::init_system::InitSystem;
+use crate::machine_setup::MachineSetup;
+use crate::remote::{AgentSession, FileContents};
+use crate::third_voter;
 use latido_config::LATIDO_TOML;
 use latido_messages::msg;
 use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
@@ -40,83 +43,76 @@ pub(crate) fn raised_cards(machine: &AgentSession) -> Result<Vec<String>, String
         .collect())
 }
 
-/// Writes the planned files. With `adds_witness`, a running node's configuration is left until the
-/// witness has started.
-pub(super) fn write_files(plan: &MachinePlan<'_>, adds_witness: bool) -> Result<(), String> {
-    let machine = plan.machine;
-    let is_deferred = |path: &str| adds_witness && plan.running && path == LATIDO_TOML;
-    let files = || plan.files.iter().filter(|(path, _)| !is_deferred(path));
-    if !machine.installed {
-        machine.install_program()?;
+/// All steps. `check` runs when the machines have their files.
+pub(super) fn steps<'a>(
+    pair: &'a PairPlan<'a>,
+    files: &'a FilePlan<'a>,
+    check: Option<impl Fn() -> Result<(), String> + 'a>,
+) -> Result<Plan<'a>, String> {
+    let mut plan = Plan::new(pair.start_order().iter().map(|it| it.machine)).carrying(files);
+    let is_whole = |it: &MachineSetup<'_>| it.running && it.enabled && it.files.is_empty();
+    if pair.adds_witness || !pair.machines.iter().all(is_whole) {
+        plan.report(msg!(pair_setting_up));
     }
-    let reread = ["sh", "-c", &plan.service.line(InitAction::Reread)];
-    let mut reloads: Vec<&[&str]> = vec![&reread];
-    reloads.extend(&plan.manager_reloads);
-    let is_reloaded = plan.running && files().any(|(path, _)| path == LATIDO_TOML);
-    reloads.iter().try_for_each(|command| machine.on_rollback(command))?;
-    if is_reloaded {
-        machine.on_rollback(&["latido", "reload"])?;
+    for setup in &pair.machines {
+        let machine = setup.machine;
+        let is_reloaded = setup.running && setup.files.iter().any(|it| it.0 == LATIDO_TOML);
+        if is_reloaded {
+            plan.run(|| machine.on_rollback(&["latido", "reload"]));
+        }
+        setup.install(&mut plan);
+        setup.down.iter().for_each(|name| _ = plan.on(machine, msg!(pair_step_raise, name)));
+        if is_reloaded || check.is_some() {
+            plan.run(|| raise_cards(setup));
+        }
+        if is_reloaded {
+            plan.on(machine, msg!(deploy_step_reload));
+            plan.run(|| machine.run(&["latido", "reload"]).map(drop));
+        }
     }
-    if plan.files.iter().any(|(path, _)| path.starts_with(STATE_DIR)) {
-        // Not a part of the rollback: the daemon will keep its state there.
-        machine.run(&["mkdir", "-p", STATE_DIR])?;
+    check.into_iter().for_each(|check| plan.run(check));
+    pair.start_order()
+        .into_iter()
+        .filter(|it| !it.running)
+        .for_each(|it| start(pair, it, &mut plan));
+    if pair.adds_witness {
+        let running = pair.machines[..2].iter().filter(|node| node.running);
+        let nodes = running.map(|it| (it.service, LATIDO_TOML.to_owned(), pair.config.clone()));
+        third_voter::reload(&mut plan, nodes.collect(), &pair.draft(0).load()?.0)?;
     }
-    files().try_for_each(|(path, file)| machine.write(path, file))?;
-    reloads.iter().try_for_each(|command| machine.run(command).map(drop))?;
-    if is_reloaded { reload(plan) } else { Ok(()) }
-}
-
-/// Reloads a running node, with the cards of its new cables up.
-fn reload(plan: &MachinePlan<'_>) -> Result<(), String> {
-    raise_cards(plan)?;
-    plan.machine.run(&["latido", "reload"]).map(drop)
+    super::verification::add_tests(pair, &mut plan);
+    // Enable the units last, so that an unfinished node does not start after a power cut.
+    pair.machines.iter().filter(|it| !it.enabled).for_each(|it| plan.enable(it.service));
+    Ok(plan)
 }
 
 /// Brings the cards of the cables up again, after the network managers have read their new files.
-pub(super) fn raise_cards(plan: &MachinePlan<'_>) -> Result<(), String> {
+fn raise_cards(setup: &MachineSetup<'_>) -> Result<(), String> {
     // A manager that gives a card up also takes it down, a moment after its own reload.
-    for pause in [RELEASE_PAUSE, Duration::ZERO].into_iter().filter(|_| !plan.down.is_empty()) {
-        for card in &plan.down {
-            plan.machine.run(&["ip", "link", "set", "dev", card, "up"])?;
+    for pause in [RELEASE_PAUSE, Duration::ZERO].into_iter().filter(|_| !setup.down.is_empty()) {
+        for card in &setup.down {
+            setup.machine.run(&["ip", "link", "set", "dev", card, "up"])?;
         }
         std::thread::sleep(pause);
     }
     Ok(())
 }
 
-pub(super) fn start_all(plan: &PairPlan<'_>) -> Result<(), String> {
-    for next in plan.start_order().into_iter().filter(|next| !next.running) {
-        let (machine, unit) = (next.machine, next.service.title());
-        if let Some(joiner) = plan.source.map(|source| 1 - source)
-            && plan.machines[joiner].machine.name == machine.name
-        {
-            reaches_peer(machine, &plan.summaries[joiner].links)?;
+fn start<'a>(pair: &'a PairPlan<'a>, setup: &'a MachineSetup<'a>, plan: &mut Plan<'a>) {
+    let machine = setup.machine;
+    plan.run(move || match pair.source.map(|source| 1 - source) {
+        Some(joiner) if pair.machines[joiner].machine.name == machine.name => {
+            setup.reaches_peer(&pair.summaries[joiner].links)
         }
+        Some(_) => Ok(()),
         // A new pair has no data yet, so a rollback may remove its state directories.
-        for dir in [STATE_DIR, DEFAULT_DIR].into_iter().filter(|_| plan.source.is_none()) {
-            if !machine.test(&["test", "-e", dir])?.success {
-                machine.on_rollback(&["rm", "-rf", dir])?;
-            }
+        None => {
+            [STATE_DIR, DEFAULT_DIR].into_iter().try_for_each(|dir| match machine.has(dir)? {
+                true => Ok(()),
+                false => machine.on_rollback(&["rm", "-rf", dir]),
+            })
         }
-        next.service.start()?;
-        say(msg!(pair_started, node = machine.name, unit));
-    }
-    Ok(())
-}
-
-/// Tests the links first: a node that cannot reach its peer could take over running groups.
-fn reaches_peer(machine: &AgentSession, links: &[LinkEnd]) -> Result<(), String> {
-    let mut failures = localized(msg!(pair_no_link));
-    for link in links {
-        let test = machine.test(&["latido", "link", "test", "--", &link.name])?;
-        if test.success {
-            return Ok(());
-        }
-        failures += &format!("\n{}", test.text);
-    }
-    Err(machine.error(&failures))
-}
-
-pub(super) fn enable(plan: &MachinePlan<'_>) -> Result<(), String> {
-    if plan.enabled { Ok(()) } else { plan.service.enable() }
+    });
+    plan.start(setup.service);
+    plan.report(msg!(pair_started, node = machine.name, unit = setup.service.title()));
 }

@@ -1,6 +1,5 @@
 //! `latido pair`: sets up two machines as a cluster over ssh, or replaces a dead node.
 mod discovery;
-mod first_witness;
 mod install;
 mod network_managers;
 mod plan;
@@ -8,12 +7,14 @@ mod second_card;
 mod verification;
 mod wiring_advice;
 
+pub(crate) use discovery::lan_port;
 pub(crate) use install::{LINKS_DROP_IN, LINKS_LIST, raised_cards};
 pub(crate) use network_managers::NETWORK_MANAGER_FILE;
 
-use crate::console::{confirm, localized, say};
+use crate::console::{localized, say};
+use crate::executor::Consent;
 use crate::members::WITNESS_TOML;
-use crate::remote::{AgentSession, KnownHosts, SshTarget, finish, lock_all};
+use crate::remote::{AgentSession, KnownHosts, SshTarget, lock_all};
 use latido_inspect::forgotten::FilePurpose;
 use latido_messages::msg;
 use plan::PairPlan;
@@ -72,43 +73,27 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
     machines[..2].iter().try_for_each(crate::uninstall::refuse_standalone)?;
     let plan = PairPlan::new(&machines, args)?;
     let files = plan.service_files()?;
-    plan.show()?;
-    files.show();
+    // An early check would fail on passwords and scripts that are not copied yet.
+    let check_first = !plan.copies_other_files && files.is_empty();
+    let check = || verification::examine(&plan, args.force);
+    let steps = install::steps(&plan, &files, (!check_first).then_some(check))?;
+    if steps.changes_something() {
+        plan.show_config()?;
+        steps.show();
+    } else {
+        say(msg!(pair_complete));
+    }
     for (index, machine) in machines.iter().enumerate() {
         let draft = (index < 2).then(|| plan.draft(index));
         let witness = Vec::from_iter(draft.is_none().then(|| WITNESS_TOML.into()));
         machine.warn_if_forgotten(draft.as_ref(), &FilePurpose::OF_NODE, &witness)?;
     }
-    // An early check would fail on passwords and scripts that are not copied yet.
-    let check_first = !plan.copies_other_files && files.is_empty();
     if check_first {
-        verification::examine(&plan, args.force)?;
+        check()?;
     }
-    if args.dry_run {
+    if !steps.execute(Consent::of(args.dry_run, args.yes))? {
         return Ok(localized(msg!(deploy_dry_run)));
     }
-    if plan.changes_something() {
-        if !args.yes {
-            confirm()?;
-        }
-        say(msg!(pair_setting_up));
-    }
-    let carry_out = || {
-        plan.machines.iter().try_for_each(|it| install::write_files(it, plan.adds_witness))?;
-        if !check_first {
-            plan.machines.iter().try_for_each(install::raise_cards)?;
-            verification::examine(&plan, args.force)?;
-        }
-        install::start_all(&plan)?;
-        first_witness::reload_nodes(&plan)?;
-        verification::verify(&plan)?;
-        // Enable the units last, so that an unfinished node does not start after a power cut.
-        plan.machines.iter().try_for_each(install::enable)
-    };
-    let order: Vec<&AgentSession> = plan.start_order().iter().map(|it| it.machine).collect();
-    files.carry_out()?;
-    finish(&order, carry_out()).map_err(|why| files.take_back(why))?;
-    files.keep()?;
     KnownHosts::remember(&machines[0], &plan.summaries[1].node, &machines[1]);
     if let Some(witness) = machines.get(2) {
         machines[..2].iter().for_each(|node| KnownHosts::remember(node, &witness.name, witness));

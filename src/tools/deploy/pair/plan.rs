@@ -1,79 +1,21 @@
-//! The plan of `latido pair`: the difference between what each machine has and what it needs. An
-//! interrupted run needs no record, because the next one finds what is still missing.
+//! What `latido pair` finds: the difference between what each machine has and what it needs.
 use super::discovery::{self, Newcomer};
 use super::network_managers::CableSettings;
-use super::{PairOptions, first_witness, install, wiring_advice};
+use super::{PairOptions, install, wiring_advice};
 use crate::console::{localized, say};
 use crate::file_plan::{FileChoice, FilePlan};
-use crate::init_system::{InitAction, LatidoService};
-use crate::initial_config::ConfigTemplate;
+use crate::initial_config::{ConfigTemplate, SPLIT_BRAIN};
+use crate::machine_setup::MachineSetup;
 use crate::members::WITNESS_TOML;
 use crate::remote::{
-    AgentSession, ConfigDraft, ConfigSummary, FileContents, LinkEnd, NetworkPort, PROGRAM, Survey,
-    progress,
+    AgentSession, ConfigDraft, ConfigSummary, FileContents, LinkEnd, NetworkPort, Survey, progress,
 };
-use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, Medium, keys, toml_string};
+use latido_config::{KEYS_FILE, LATIDO_TOML, Medium, Rule, keys, position_of, toml_string};
 use latido_inspect::old_daemons::OldProgram;
 use latido_messages::msg;
-use latido_node::run_dir::STATE_DIR;
 use latido_platform::systemd;
 
-/// The state of one machine, and the changes that it needs.
-pub(super) struct MachinePlan<'a> {
-    pub(super) machine: &'a AgentSession,
-    pub(super) service: LatidoService<'a>,
-    is_witness: bool,
-    pub(super) running: bool,
-    pub(super) enabled: bool,
-    /// The machine's current `latido.toml` or `witness.toml`.
-    config: Option<FileContents>,
-    /// The files to write, in this order.
-    pub(super) files: Vec<(String, FileContents)>,
-    /// Interfaces that were down before this run, or that no manager will bring up after it.
-    pub(super) down: Vec<String>,
-    /// The commands that make the network managers read their new files.
-    pub(super) manager_reloads: Vec<&'static [&'static str]>,
-}
-
-impl<'a> MachinePlan<'a> {
-    fn read(machine: &'a AgentSession, is_witness: bool) -> Result<Self, String> {
-        let service = LatidoService::on(machine, is_witness)?;
-        let config = machine.read(if is_witness { WITNESS_TOML } else { LATIDO_TOML })?;
-        let status = machine.status()?;
-        if config.is_none() && machine.read(&format!("{HA_DIR}/ha.cf"))?.is_some() {
-            return Err(machine.error(&localized(msg!(pair_heartbeat))));
-        }
-        if let Some(source) = status.as_ref().map(|status| &status.config.source)
-            && (is_witness || config.is_none() || source != LATIDO_TOML)
-        {
-            return Err(machine.error(&localized(msg!(pair_other_source, source))));
-        }
-        let running = if is_witness { service.is(InitAction::IsActive)? } else { status.is_some() };
-        let (enabled, files, down) = (service.is(InitAction::IsEnabled)?, Vec::new(), Vec::new());
-        let manager_reloads = Vec::new();
-        let mut plan = MachinePlan {
-            machine,
-            service,
-            is_witness,
-            running,
-            enabled,
-            config,
-            files,
-            down,
-            manager_reloads,
-        };
-        service.missing_files()?.iter().try_for_each(|(path, file)| plan.needs(path, file))?;
-        Ok(plan)
-    }
-
-    /// Plans to write a file, unless it already has these contents.
-    fn needs(&mut self, path: &str, file: &FileContents) -> Result<(), String> {
-        if self.machine.read(path)?.is_none_or(|old| old.bytes != file.bytes) {
-            self.files.push((path.to_owned(), file.clone()));
-        }
-        Ok(())
-    }
-
+impl MachineSetup<'_> {
     /// Plans to keep the network managers off the direct cables that have no address.
     fn release_cables(&mut self, links: &[LinkEnd], survey: &Survey) -> Result<(), String> {
         let is_unused = |card: &&NetworkPort| {
@@ -104,25 +46,12 @@ impl<'a> MachinePlan<'a> {
         let (path, file) = install::links_file(self.service.init, &cards);
         if self.down.is_empty() { Ok(()) } else { self.needs(path, &file) }
     }
-
-    fn steps(&self) -> Vec<String> {
-        let (mut steps, unit) = (Vec::new(), self.service.title());
-        steps.extend(
-            (!self.machine.installed)
-                .then(|| localized(msg!(deploy_step_install, program = PROGRAM))),
-        );
-        steps.extend(self.files.iter().map(|(path, _)| localized(msg!(deploy_step_write, path))));
-        steps.extend(self.down.iter().map(|name| localized(msg!(pair_step_raise, name))));
-        steps.extend((!self.running).then(|| localized(msg!(pair_step_start, unit))));
-        steps.extend((!self.enabled).then(|| localized(msg!(pair_step_enable, unit))));
-        steps
-    }
 }
 
 /// Everything that `latido pair` will do.
 pub(super) struct PairPlan<'a> {
     /// This node, its peer, and the witness if there is one.
-    pub(super) machines: Vec<MachinePlan<'a>>,
+    pub(super) machines: Vec<MachineSetup<'a>>,
     /// The node that already has the configuration. `None`: the pair is new.
     pub(super) source: Option<usize>,
     pub(super) config: FileContents,
@@ -140,7 +69,7 @@ impl<'a> PairPlan<'a> {
     pub(super) fn new(sessions: &'a [AgentSession], args: &PairOptions) -> Result<Self, String> {
         let mut machines = Vec::new();
         for (index, machine) in sessions.iter().enumerate() {
-            machines.push(MachinePlan::read(machine, index == 2)?);
+            machines.push(MachineSetup::read(machine, index == 2)?);
         }
         let source = machines[..2].iter().position(|node| node.running);
         let source = source.or(machines[..2].iter().position(|node| node.config.is_some()));
@@ -156,13 +85,16 @@ impl<'a> PairPlan<'a> {
             adds_witness: false,
             adds_cables: false,
         };
+        plan.refuse_stranger()?;
         let address = plan.floating_address(args)?;
         let is_complete = matches!(&plan.machines[..], [one, other] if one.running && other.running)
             && plan.summaries.first().is_some_and(|it| it.nodes.len() == 2);
         let mut surveys = Vec::new();
-        for MachinePlan { machine, running, is_witness, down, .. } in &mut plan.machines {
+        for (index, MachineSetup { machine, running, down, .. }) in
+            plan.machines.iter_mut().enumerate()
+        {
             let mut survey = machine.survey(&address)?;
-            if is_complete || !*running && !*is_witness {
+            if is_complete || !*running && index < 2 {
                 *down = discovery::raise_spare_cards(machine, &survey)?;
             }
             if args.no_serial {
@@ -187,7 +119,7 @@ impl<'a> PairPlan<'a> {
         if surveys.len() == 3
             && plan.summaries.first().is_some_and(|existing| existing.witnesses.is_empty())
         {
-            first_witness::edit(&mut plan, sessions, &surveys)?;
+            plan.add_first_witness(sessions, &surveys)?;
         }
         plan.summarise()?;
         plan.add_files(&surveys)?;
@@ -204,6 +136,20 @@ impl<'a> PairPlan<'a> {
         self.summaries =
             vec![machine.summarise(&self.draft(0))?, machine.summarise(&self.draft(1))?];
         Ok(())
+    }
+
+    /// Refuses a machine that is none of a running cluster's nodes.
+    fn refuse_stranger(&self) -> Result<(), String> {
+        let (Some(status), other) = (self.machines[0].machine.status()?, self.machines[1].machine)
+        else {
+            return Ok(());
+        };
+        let nodes = Vec::from_iter(status.nodes.into_iter().map(|node| node.name));
+        if position_of(&nodes, &other.name).is_some() {
+            return Ok(());
+        }
+        let host = other.destination.as_ref().map(ToString::to_string);
+        Err(localized(msg!(pair_stranger, name = other.name, nodes, host)))
     }
 
     /// The pair's floating address; empty if an existing configuration has none.
@@ -248,7 +194,7 @@ impl<'a> PairPlan<'a> {
             let newcomer = Newcomer { index, links, peer_links };
             let renamed = discovery::renamed_ports(sessions, surveys, &newcomer)?;
             if !renamed.is_empty() {
-                let text = latido_config::rename_ports(&self.config.text(), node, &renamed);
+                let text = latido_config::rename_ports(&self.config.text(), node, &renamed)?;
                 self.config.bytes = text.into();
             }
         }
@@ -263,9 +209,15 @@ impl<'a> PairPlan<'a> {
         let source = self.source.unwrap_or(0);
         let key = self.key(source)?;
         if self.source.is_some() && !self.machines[1 - source].running {
-            self.add_other_files(source)?;
+            let keys = Vec::from_iter(self.summaries.iter().flat_map(|it| &it.key_file));
+            let (member, joiner) = (self.machines[source].machine, &mut self.machines[1 - source]);
+            let count = joiner.files.len();
+            joiner.needs_files_of(member, &keys, &mut self.config)?;
+            self.copies_other_files = joiner.files.len() > count;
         }
-        self.mark_replacement()?;
+        if let Some(source) = self.survivor() {
+            self.machines[1 - source].needs_trial(&self.summaries[source])?;
+        }
         for ((node, summary), survey) in self.machines.iter_mut().zip(&self.summaries).zip(surveys)
         {
             let is_link = |name: &String| summary.links.iter().any(|it| it.device == *name);
@@ -280,7 +232,10 @@ impl<'a> PairPlan<'a> {
             if let Some(path) = summary.key_file.as_ref().filter(|_| !node.running) {
                 node.needs(path, &key)?;
             }
-            node.needs(LATIDO_TOML, &self.config)?;
+            // A running node gets a witness only when that has started.
+            if !(self.adds_witness && node.running) {
+                node.needs(LATIDO_TOML, &self.config)?;
+            }
         }
         surveys.get(2).map_or(Ok(()), |survey| self.add_witness(survey, &key))
     }
@@ -300,21 +255,11 @@ impl<'a> PairPlan<'a> {
         FilePlan::new(nodes.collect(), FileChoice::NewMachine)
     }
 
-    /// Marks a replacement machine in a pair that is in service, so that groups fail back to it
-    /// only on request. It has not yet proved that it can serve them.
-    fn mark_replacement(&mut self) -> Result<(), String> {
-        let Some(source) = self.survivor() else { return Ok(()) };
-        let groups: String =
-            self.summaries[source].checks.iter().map(|it| format!("{}\n", it.0)).collect();
-        let path = format!("{STATE_DIR}/{}", latido_node::run_dir::REPLACEMENT_FILE);
-        self.machines[1 - source].needs(&path, &FileContents::new(&groups, 0o644))
-    }
-
     /// The key that a node already has, or a new one.
     fn key(&self, source: usize) -> Result<FileContents, String> {
         let mut keys = Vec::new();
         for node in [source, 1 - source] {
-            let MachinePlan { machine, running, .. } = &self.machines[node];
+            let MachineSetup { machine, running, .. } = &self.machines[node];
             let Some(path) = &self.summaries[node].key_file else { continue };
             match machine.read(path)? {
                 Some(key) if *running => return Ok(FileContents { mode: 0o600, ..key }),
@@ -331,31 +276,25 @@ impl<'a> PairPlan<'a> {
         }
     }
 
-    /// Plans to copy the passwords, page users and scripts that the joining node lacks.
-    fn add_other_files(&mut self, source: usize) -> Result<(), String> {
-        let member = self.machines[source].machine;
-        let joiner = &mut self.machines[1 - source];
-        let found = member.run(&["find", "/etc/latido/", "-type", "f", "-print0"])?;
-        // New directories are world-readable, so files from private ones need a stricter mode.
-        let private =
-            member.run(&["find", "/etc/latido/", "-type", "d", "!", "-perm", "-o=x", "-print0"])?;
-        let allowed = |path: &str| {
-            let within = |dir| std::path::Path::new(path).starts_with(dir);
-            if private.split_terminator('\0').any(within) { 0o700 } else { 0o777 }
-        };
-        self.config.mode &= allowed(LATIDO_TOML);
-        for path in found.split_terminator('\0') {
-            let is_key = self.summaries.iter().any(|it| it.key_file.as_deref() == Some(path));
-            if !is_key
-                && !path.starts_with(LATIDO_TOML)
-                && joiner.machine.read(path)?.is_none()
-                && let Some(file) = member.read(path)?
-            {
-                let mode = file.mode & allowed(path);
-                joiner.files.push((path.to_owned(), FileContents { mode, ..file }));
-                self.copies_other_files = true;
-            }
+    /// Adds the witness, which the last of `surveys` describes, to an existing configuration.
+    fn add_first_witness(
+        &mut self,
+        sessions: &[AgentSession],
+        surveys: &[Survey],
+    ) -> Result<(), String> {
+        let (config, _) = self.draft(0).load()?;
+        if self.machines[0].running != self.machines[1].running {
+            return Err(localized(msg!(pair_one_node)));
         }
+        if config.rule != Rule::AssumeDead || config.nodes.len() != 2 {
+            return Err(localized(msg!(pair_witness_rule)));
+        }
+        let is_unicast = config.links.iter().any(|it| matches!(it.medium, Medium::Unicast { .. }));
+        let lan = discovery::lan_ports(sessions, surveys)?;
+        let link = discovery::witness_link(sessions, &lan, is_unicast)?.0;
+        let text = self.config.text().replace(SPLIT_BRAIN, "");
+        self.config.bytes = latido_config::add_witness(&text, &sessions[2].name, &link)?.into();
+        self.adds_witness = true;
         Ok(())
     }
 
@@ -407,7 +346,7 @@ impl<'a> PairPlan<'a> {
     }
 
     /// The machines in start order: the witness, the node that has the data, then the other node.
-    pub(super) fn start_order(&self) -> Vec<&MachinePlan<'a>> {
+    pub(super) fn start_order(&self) -> Vec<&MachineSetup<'a>> {
         let source = self.source.unwrap_or(0);
         [2, source, 1 - source].into_iter().filter_map(|index| self.machines.get(index)).collect()
     }
@@ -421,21 +360,14 @@ impl<'a> PairPlan<'a> {
 
     /// Whether to set up replication: only for a node that joins, or whose joining was interrupted.
     pub(super) fn sets_up_sync(&self) -> bool {
-        let joins = |node: &MachinePlan<'_>| !node.running || !node.enabled;
+        let joins = |node: &MachineSetup<'_>| !node.running || !node.enabled;
         self.summaries[0].syncs_files()
             && self.summaries[0].nodes.len() == 2
             && self.machines[..2].iter().any(joins)
     }
 
-    pub(super) fn changes_something(&self) -> bool {
-        self.machines.iter().any(|machine| !machine.steps().is_empty())
-    }
-
-    pub(super) fn show(&self) -> Result<(), String> {
-        if !self.changes_something() {
-            say(msg!(pair_complete));
-            return Ok(());
-        }
+    /// Shows the new file, or its changes.
+    pub(super) fn show_config(&self) -> Result<(), String> {
         match self.source.map(|source| self.machines[source].machine) {
             None => {
                 let text = self.config.text();
@@ -446,16 +378,6 @@ impl<'a> PairPlan<'a> {
                 let diff = member.diff(LATIDO_TOML, &self.config)?;
                 say(msg!(pair_using_file, file = LATIDO_TOML, node = member.name, diff));
             }
-        }
-        for plan in self.machines.iter().filter(|plan| !plan.steps().is_empty()) {
-            let steps = plan.steps().join("\n  ");
-            say(msg!(deploy_planned, node = plan.machine.name, steps));
-        }
-        if self.sets_up_sync() {
-            say(msg!(pair_then_sync));
-        }
-        if self.tests_switchover() {
-            say(msg!(pair_then_switchover));
         }
         Ok(())
     }

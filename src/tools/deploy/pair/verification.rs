@@ -1,10 +1,9 @@
 //! The tests that `latido pair` runs on the machines before starting the daemons, and on the
 //! running pair afterwards.
 use super::plan::PairPlan;
-use crate::console::{health_text, localized, problem_lines, say};
-use crate::remote::{Concern, ConfigSummary, InspectionOptions, progress, test_ports, wait_until};
-use latido_api::health::HealthState;
-use latido_api::report::NodeReport;
+use crate::console::{health_text, localized, say};
+use crate::executor::{Demand, Goal, Plan};
+use crate::remote::{Concern, ConfigSummary, InspectionOptions, progress, test_ports};
 use latido_messages::msg;
 
 /// How long the nodes may take to hear each other. Shorter than the default `initial_dead`, after
@@ -45,44 +44,33 @@ pub(super) fn examine(plan: &PairPlan<'_>, force: bool) -> Result<(), String> {
     }
 }
 
-pub(super) fn verify(plan: &PairPlan<'_>) -> Result<(), String> {
-    let nodes = &plan.machines[..2];
-    let is_ours = |peer: &&NodeReport| {
-        plan.summaries.iter().any(|summary| summary.node == peer.name)
-            || plan.machines.get(2).is_some_and(|witness| witness.machine.name == peer.name)
-    };
+/// Plans the tests of the running pair.
+pub(super) fn add_tests<'a>(pair: &'a PairPlan<'a>, plan: &mut Plan<'a>) {
+    let nodes = &pair.machines[..2];
+    let mut ours = names(pair);
+    ours.extend(pair.machines.get(2).map(|witness| witness.machine.name.clone()));
     for node in nodes {
-        wait_until(MEET_SECONDS, &mut || {
-            let status = node.machine.report()?;
-            let mut peers = status.nodes.iter().chain(&status.witnesses).filter(is_ours);
-            Ok(peers.find(|peer| !peer.me && !peer.is_heard()).map(|peer| {
-                let problems = problem_lines(&status);
-                node.machine.error(&localized(msg!(pair_not_heard, node = peer.name, problems)))
-            }))
-        })?;
+        plan.wait(node.machine, Goal::new([Demand::Heard]).among(ours.clone()), MEET_SECONDS);
     }
-    if plan.adds_cables {
-        wait_for_links(plan)?;
+    if let Some(last) = pair.summaries[0].links.last().filter(|_| pair.adds_cables) {
+        let goal = Goal::new([Demand::LinksUp(vec![last.name.clone()])]).among(names(pair));
+        plan.wait(nodes[0].machine, goal, MEET_SECONDS);
     }
-    if plan.sets_up_sync() {
-        let command = ["latido", "sync", "setup", "--yes", "--wait", "60s"];
-        nodes.iter().try_for_each(|node| node.machine.start(&command, SERVE_SECONDS))?;
-        nodes.iter().try_for_each(|node| node.machine.wait().map(drop))?;
-        say(msg!(pair_sync_ready));
+    if pair.sets_up_sync() {
+        plan.note(msg!(pair_then_sync)).run(|| {
+            let command = ["latido", "sync", "setup", "--yes", "--wait", "60s"];
+            nodes.iter().try_for_each(|node| node.machine.start(&command, SERVE_SECONDS))?;
+            nodes.iter().try_for_each(|node| node.machine.wait().map(drop))
+        });
+        plan.report(msg!(pair_sync_ready));
     }
-    if plan.tests_switchover() { test_switchover(plan) } else { Ok(()) }
+    if pair.tests_switchover() {
+        plan.note(msg!(pair_then_switchover)).run(|| test_switchover(pair));
+    }
 }
 
-/// Waits until the link that was added last carries heartbeats.
-fn wait_for_links(plan: &PairPlan<'_>) -> Result<(), String> {
-    let (local, last) = (plan.machines[0].machine, plan.summaries[0].links.last());
-    wait_until(MEET_SECONDS, &mut || {
-        let status = local.report()?;
-        let mut links = status.nodes.iter().flat_map(|node| &node.links);
-        let is_up =
-            links.any(|it| Some(&it.name) == last.map(|it| &it.name) && it.state.as_str() == "up");
-        Ok((!is_up).then(|| local.error(&problem_lines(&status))))
-    })
+fn names(pair: &PairPlan<'_>) -> Vec<String> {
+    pair.summaries.iter().map(|summary| summary.node.clone()).collect()
 }
 
 fn test_switchover(plan: &PairPlan<'_>) -> Result<(), String> {
@@ -105,25 +93,8 @@ fn test_switchover(plan: &PairPlan<'_>) -> Result<(), String> {
 /// Waits until both nodes report every group as serving, and each node is able to run the groups
 /// that list it.
 fn wait_for_service(plan: &PairPlan<'_>) -> Result<(), String> {
-    wait_until(SERVE_SECONDS, &mut || {
-        for node in &plan.machines[..2] {
-            let status = node.machine.report()?;
-            for group in status.groups.iter().filter(|group| !group.stopped_by_hand) {
-                let names = plan.summaries.iter().map(|summary| &summary.node);
-                let mut owners = names.filter(|name| group.prefer.contains(name));
-                if group.health.state != HealthState::Serving
-                    || !status.ready
-                    || group.blind_left_ms.is_some()
-                    || !owners.all(|name| group.candidates.contains(name))
-                {
-                    let what =
-                        format!("{}\n{}", health_text(group, &status), problem_lines(&status));
-                    return Ok(Some(node.machine.error(&what)));
-                }
-            }
-        }
-        Ok(None)
-    })
+    let goal = Goal::new([Demand::Serving, Demand::Votes, Demand::Ready]).among(names(plan));
+    plan.machines[..2].iter().try_for_each(|node| goal.wait(node.machine, SERVE_SECONDS))
 }
 
 /// The closing message.

@@ -63,8 +63,8 @@ impl SetupAgent {
         let done = || encode(&Ok::<(), String>(()));
         match request {
             AgentRequest::HostName => {
-                let name = rustix::system::uname().nodename().to_string_lossy().to_lowercase();
-                encode(&Ok::<_, String>(name))
+                let config = fs::read_to_string(latido_config::LATIDO_TOML).unwrap_or_default();
+                encode(&Ok::<_, String>(latido_config::node_of(&config).to_lowercase()))
             }
             AgentRequest::TryLock => encode(&self.try_lock()),
             AgentRequest::Status(runtime_dir) => encode(&status(Path::new(&runtime_dir))),

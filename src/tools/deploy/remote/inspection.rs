@@ -1,9 +1,8 @@
 //! The agent's checks of a configuration that is not installed yet.
 use super::FileContents;
 use latido_config::{ConfigSource, Diagnostic, Medium, NodeConfig, ResourceSpec};
-use latido_inspect::check::{DuplicateSearch, machine_advice, machine_findings};
-use latido_inspect::doctor::{self, FindingLevel};
-use latido_inspect::guards::ConfigVersion;
+use latido_inspect::check::DuplicateSearch;
+use latido_inspect::guards::{ConfigVersion, GuardOccasion, ProposedChange};
 use serde::{Deserialize, Serialize};
 use std::os::fd::AsRawFd;
 use std::path::Path;
@@ -68,7 +67,7 @@ pub(crate) struct InspectionOptions {
     pub(crate) adopting: bool,
 }
 
-/// A finding of `check` or `doctor`.
+/// A finding, as the agent sends it.
 #[derive(PartialEq, Serialize, Deserialize)]
 pub(crate) struct Concern {
     pub(crate) what: String,
@@ -178,31 +177,17 @@ fn link_end(link: &latido_config::Link) -> LinkEnd {
 }
 
 pub(super) fn examine(draft: &ConfigDraft, how: InspectionOptions) -> Result<Vec<Concern>, String> {
-    let LoadedDraft { config, node, warnings } = load(draft)?;
-    let mut concerns: Vec<Concern> = Vec::new();
-    let mut add = |what, fix, serious| {
-        if concerns.iter().all(|known| known.what != what) {
-            concerns.push(Concern { what, fix, serious });
-        }
-    };
-    for found in warnings {
-        add(found.message, found.fix, found.stops_group);
-    }
-    let probe =
+    let loaded = load(draft)?;
+    let occasion = if how.doctor { GuardOccasion::Setup } else { GuardOccasion::FirstBoot };
+    let duplicates =
         if how.adopting { DuplicateSearch::Adopting } else { DuplicateSearch::Except(&how.owned) };
-    for found in machine_findings(&config, node, probe) {
-        add(found.message, found.fix, true);
-    }
-    for found in machine_advice(&config) {
-        add(found.message, found.fix, false);
-    }
-    if how.doctor {
-        let root = Path::new("/");
-        let profile = latido_inspect::board::detect(root).1;
-        for found in doctor::diagnose(root, profile.as_ref(), Some(&config), how.adopting) {
-            if found.level >= FindingLevel::Warning {
-                add(found.what, found.fix, found.level == FindingLevel::Fault);
-            }
+    let (new, old, running) = (loaded.version(), None, None);
+    let change = ProposedChange { occasion, new, old, running, absent: &[], duplicates };
+    let mut concerns: Vec<Concern> = Vec::new();
+    for found in change.objections() {
+        if concerns.iter().all(|known| known.what != *found.what) {
+            let serious = found.stops();
+            concerns.push(Concern { what: found.what.into(), fix: found.fix.into(), serious });
         }
     }
     Ok(concerns)

@@ -31,7 +31,7 @@ pub(super) use protocol::{FileContents, encode};
 pub(super) use queries::ChangeQuery;
 pub use queries::answer_query;
 pub(super) use service_files::{CarriedFile, CarriedState, PREVIOUS_FILES, RootedPath};
-pub(super) use session::{AgentSession, finish, lock_all, wait_until};
+pub(super) use session::{AgentSession, lock_all, wait_until};
 pub(super) use shell::AgentProgram;
 pub(super) use survey::{NetworkPort, Survey, survey};
 pub(super) use transaction::{Transaction, UNDO_SECONDS};

@@ -19,7 +19,7 @@ const MESSAGE_MAX: u64 = 4 * FILE_MAX;
 /// names a type.
 #[derive(Serialize, Deserialize)]
 pub(super) enum AgentRequest {
-    /// Returns the host name (`uname -n`) as a `String`.
+    /// Returns the machine's name as a `String`: its node's, or else the host name.
     HostName,
     /// Tries to take the exclusive lock for changing the machine. Returns a `bool`: whether this
     /// agent now holds the lock.

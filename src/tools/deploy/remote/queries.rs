@@ -6,9 +6,10 @@ use crate::console::{localized, say};
 use latido_api::history::Record;
 use latido_api::protocol::{ControlRequest, Order};
 use latido_config::ConfigSource;
+use latido_inspect::Finding;
 use latido_inspect::check::DuplicateSearch;
 use latido_inspect::forgotten::{FilePurpose, LastingFiles};
-use latido_inspect::guards::{GuardOccasion, Objection, ProposedChange};
+use latido_inspect::guards::{GuardOccasion, ProposedChange};
 use latido_inspect::running::RunningNode;
 use latido_messages::{Message, msg};
 use latido_resource::service_files::{FileBaseline, FileRoot, FileScan};
@@ -32,7 +33,7 @@ pub(crate) struct ChangeQuery {
 /// A question. The answer is a `Result<T, String>` with the `T` named here.
 #[derive(Serialize, Deserialize)]
 enum MachineQuery {
-    /// `Vec<Objection>`
+    /// `Vec<Finding>`
     Objections(ChangeQuery),
     /// `Vec<(Message, Message)>`: what a boot would undo, and the fixes.
     Forgotten { draft: Option<ConfigDraft>, purposes: Vec<FilePurpose>, more: Vec<PathBuf> },
@@ -83,7 +84,7 @@ fn answer(runtime_dir: PathBuf, query: MachineQuery) -> Result<Value, String> {
     }
 }
 
-fn objections(query: ChangeQuery, running: Option<&RunningNode>) -> Result<Vec<Objection>, String> {
+fn objections(query: ChangeQuery, running: Option<&RunningNode>) -> Result<Vec<Finding>, String> {
     let ChangeQuery { occasion, new, old, absent, owned } = query;
     let old = old.and_then(|file| load(&ConfigDraft { file, ..new.clone() }).ok());
     let (new, duplicates) = (load(&new)?, DuplicateSearch::Except(&owned));
@@ -102,7 +103,7 @@ impl AgentSession {
     }
 
     /// The new objections of the node's guards.
-    pub(crate) fn objections(&self, change: ChangeQuery) -> Result<Vec<Objection>, String> {
+    pub(crate) fn objections(&self, change: ChangeQuery) -> Result<Vec<Finding>, String> {
         let answer = self.query(&MachineQuery::Objections(change))?;
         answer.ok_or_else(|| self.error(&localized(msg!(apply_no_guards))))
     }

@@ -362,25 +362,3 @@ pub(crate) fn wait_until(
     }
     Ok(())
 }
-
-/// Commits the changes on all machines or, after an error, rolls them back in reverse order. The
-/// error then also gives the state of each machine.
-pub(crate) fn finish(
-    machines: &[&AgentSession],
-    outcome: Result<(), String>,
-) -> Result<(), String> {
-    let Err(mut why) = outcome else {
-        let lost: Vec<String> = machines.iter().filter_map(|it| it.commit().err()).collect();
-        return lost.first().map_or(Ok(()), |lost| Err(localized(msg!(deploy_lost_at_end, lost))));
-    };
-    say(msg!(deploy_rolling_back));
-    for machine in machines.iter().rev() {
-        why += "\n  ";
-        why += &match machine.roll_back() {
-            Ok(()) => machine.error(&localized(msg!(deploy_rolled_back))),
-            Err(_) if machine.is_lost() => machine.error(&localized(msg!(deploy_unreachable))),
-            Err(incomplete) => incomplete,
-        };
-    }
-    Err(why)
-}

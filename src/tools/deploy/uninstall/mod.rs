@@ -5,8 +5,9 @@ mod standalone;
 pub(crate) use standalone::refuse_standalone;
 
 use crate::console::{confirm, localized, say};
+use crate::executor::{Consent, Plan};
 use crate::members::{self, ClusterMember, MemberRole};
-use crate::remote::{AgentSession, SshTarget, UNDO_SECONDS, finish, lock_all};
+use crate::remote::{AgentSession, SshTarget, UNDO_SECONDS, lock_all};
 use latido_api::orders::forecast;
 use latido_config::VOLUMES_DIR;
 use latido_inspect::forgotten::FilePurpose;
@@ -176,7 +177,9 @@ fn stop_all(
         last_owners.extend(owned.map(|group| (group.name, member.name())));
         let stopped = match standalone.filter(|it| it.node.name() == member.name()) {
             Some(service) => {
-                let done = finish(&[member.machine], service.take_over(&addresses));
+                let mut plan = Plan::new([member.machine]);
+                plan.run(|| service.take_over(&addresses));
+                let done = plan.execute(Consent::Given).map(drop);
                 let is_undone = done.is_err() && matches!(member.machine.status(), Ok(Some(_)));
                 alone = Some(member.name()).filter(|_| !is_undone);
                 done

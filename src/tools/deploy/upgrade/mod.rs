@@ -12,12 +12,14 @@ mod units;
 pub(crate) use rollout::FALLBACK_DROP_IN;
 pub use units::newer_unit;
 
-use crate::console::{confirm, localized};
+use crate::console::localized;
+use crate::executor::{Consent, Plan};
 use crate::members::{self, ClusterMember};
 use crate::remote::{AgentProgram, AgentSession, KnownHosts, SshTarget, lock_all};
 use latido_inspect::forgotten::FilePurpose;
 use latido_messages::msg;
 use plan::MachineUpgrade;
+use std::cell::Cell;
 use std::path::PathBuf;
 
 /// The options of [`run`].
@@ -56,20 +58,21 @@ pub fn run(args: &UpgradeOptions) -> Result<String, String> {
         return Ok(localized(msg!(upgrade_up_to_date, version)));
     }
     preflight::check(&members, &steps, args.force).map_err(unchanged)?;
-    steps.iter().for_each(|step| step.show(&version));
+    let begun = Cell::new(0);
+    let mut plan = Plan::new(steps.iter().map(|step| step.member.machine));
+    plan.run(|| {
+        machines.iter().for_each(|it| KnownHosts::remember(&machines[0], &it.name, it));
+        Ok(())
+    });
+    steps.iter().for_each(|step| step.add_to(&mut plan, (&members, &begun), &version, args.wait));
+    plan.show();
     for step in &steps {
         step.member.machine.warn_if_forgotten(None, &[FilePurpose::Program], &[])?;
     }
-    if args.dry_run {
+    let way_back = |why| rollout::way_back(&members, &steps[..begun.get()], args.wait, why);
+    if !plan.execute_or(Consent::of(args.dry_run, args.yes), way_back)? {
         return Ok(localized(msg!(deploy_dry_run)));
     }
-    if !args.yes {
-        confirm()?;
-    }
-    for machine in &machines {
-        KnownHosts::remember(&machines[0], &machine.name, machine);
-    }
-    rollout::run(&members, &steps, args.wait)?;
     summary(&members, &steps, &version)
 }
 

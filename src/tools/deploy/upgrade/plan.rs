@@ -1,8 +1,6 @@
 //! The plan of `latido upgrade`: what each machine still needs, and in which order.
-use crate::console::say;
 use crate::members::{ClusterMember, MemberRole};
 use crate::remote::{AgentSession, FileContents, PROGRAM};
-use latido_messages::{Message, msg};
 
 /// How a machine begins to run the new program.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -76,24 +74,6 @@ impl<'a> MachineUpgrade<'a> {
             moves,
             stranded,
         }))
-    }
-
-    pub(super) fn show(&self, version: &str) {
-        let mut steps = vec![msg!(upgrade_step_versions, old = self.old_version, version)];
-        steps.extend(
-            self.member.machine.packaged.then(|| msg!(upgrade_step_packaged, program = PROGRAM)),
-        );
-        for (group, owner) in &self.moves {
-            steps.push(msg!(upgrade_step_move, group, node = owner.name()));
-        }
-        steps.extend(self.installs.then(|| msg!(deploy_step_install, program = PROGRAM)));
-        steps.extend(self.unit.iter().map(|unit| msg!(deploy_step_write, path = unit.path)));
-        steps.push(match self.activation {
-            Activation::AtNextStart => msg!(upgrade_step_stopped),
-            Activation::InPlace => msg!(upgrade_step_in_place),
-            Activation::Restart => msg!(upgrade_step_restart, unit = self.member.service.title()),
-        });
-        say(msg!(deploy_planned, node = self.member.name(), steps = Message::join(steps, "\n  ")));
     }
 }
 

@@ -1,8 +1,8 @@
 //! The checks of `latido upgrade` before it changes anything.
 use super::UpgradeOptions;
 use super::plan::{Activation, MachineUpgrade};
-use super::settling::is_serving;
 use crate::console::{localized, say};
+use crate::executor::is_serving;
 use crate::members::{ClusterMember, MemberRole, WITNESS_TOML};
 use crate::remote::{AgentSession, PROGRAM};
 use latido_api::orders::forecast;

@@ -5,34 +5,29 @@
 use super::plan::{Activation, MachineUpgrade};
 use super::settling;
 use crate::console::{localized, say};
+use crate::executor::Plan;
 use crate::init_system::InitAction;
 use crate::members::ClusterMember;
 use crate::remote::{PROGRAM, UNDO_SECONDS};
 use latido_api::versions::PREVIOUS_PROGRAM;
 use latido_messages::msg;
 use latido_node::run_dir::NEXT_PROGRAM;
+use std::cell::Cell;
 
 /// The runtime drop-in that starts the previous program instead of a packaged one.
 pub(crate) const FALLBACK_DROP_IN: &str = "zz-previous.conf";
 
-pub(super) fn run(
+/// Undoes the upgrades that were `begun`, and adds the state of each machine to the error `why`.
+pub(super) fn way_back(
     members: &[ClusterMember<'_>],
-    steps: &[MachineUpgrade<'_>],
+    begun: &[MachineUpgrade<'_>],
     seconds: u32,
-) -> Result<(), String> {
-    let mut changed = Vec::new();
-    let outcome = steps.iter().try_for_each(|step| {
-        let node = step.member.name();
-        say(msg!(upgrade_begun, node));
-        step.prepare(seconds)?;
-        changed.push(step);
-        step.activate(members, seconds).map_err(|why| format!("{why}\n{}", step.log()))
-    });
-    let Err(mut why) = outcome else { return Ok(()) };
+    mut why: String,
+) -> String {
     say(msg!(deploy_rolling_back));
     // Stop reverting after a failure: restarting another machine then could cause an outage.
     let mut is_safe = true;
-    for step in changed.into_iter().rev() {
+    for step in begun.iter().rev() {
         let machine = step.member.machine;
         let mut others = members.iter().filter(|it| it.name() != step.member.name());
         let is_needed =
@@ -53,7 +48,7 @@ pub(super) fn run(
         };
         why += &format!("\n  {}", machine.error(&localized(state)));
     }
-    Err(why)
+    why
 }
 
 /// Whether a machine's daemon or witness is running now.
@@ -61,7 +56,7 @@ fn answers(member: &ClusterMember<'_>) -> bool {
     matches!(member.machine.status(), Ok(Some(_))) || matches!(member.witness_report(), Ok(Some(_)))
 }
 
-impl MachineUpgrade<'_> {
+impl<'a> MachineUpgrade<'a> {
     /// Calls `with` with the command line for an action of `switch.sh`.
     fn script<T>(&self, action: &str, with: impl FnOnce(&[&str]) -> T) -> T {
         let (machine, unit) = (self.member.machine, self.member.service.title());
@@ -89,30 +84,47 @@ impl MachineUpgrade<'_> {
         machine.wait().map(drop)
     }
 
-    /// The steps that leave the daemon running as it is.
-    fn prepare(&self, seconds: u32) -> Result<(), String> {
-        self.switch("keep")?;
+    /// Adds this machine's steps. `begun` counts the machines whose daemon may have changed.
+    pub(super) fn add_to(
+        &'a self,
+        plan: &mut Plan<'a>,
+        (members, begun): (&'a [ClusterMember<'a>], &'a Cell<usize>),
+        version: &str,
+        seconds: u32,
+    ) {
+        let machine = self.member.machine;
+        plan.report(msg!(upgrade_begun, node = machine.name));
+        plan.on(machine, msg!(upgrade_step_versions, old = self.old_version, version));
+        machine.packaged.then(|| plan.on(machine, msg!(upgrade_step_packaged, program = PROGRAM)));
+        plan.run(|| self.switch("keep"));
         // Move the groups explicitly: unlike a shutdown, that is verified and causes no failback.
         for (group, owner) in &self.moves {
-            let (group, wait) = (format!("--group={group}"), format!("--wait={seconds}"));
-            owner
-                .machine
-                .start(&["latido", "takeover", &group, &wait], seconds.saturating_add(30))?;
-            say(owner.machine.wait()?.into());
+            plan.on(machine, msg!(upgrade_step_move, group, node = owner.name())).run(move || {
+                let (group, wait) = (format!("--group={group}"), format!("--wait={seconds}"));
+                let command = ["latido", "takeover", &group, &wait];
+                owner.machine.start(&command, seconds.saturating_add(30))?;
+                owner.machine.wait().map(|output| say(output.into()))
+            });
         }
         if self.installs {
-            self.member.machine.install_program()?;
+            plan.install_program(machine);
         }
-        self.member.machine.commit()
-    }
-
-    fn activate(&self, members: &[ClusterMember<'_>], seconds: u32) -> Result<(), String> {
-        let machine = self.member.machine;
-        self.script("back", |words| machine.on_rollback(words))?;
-        self.unit.iter().try_for_each(|unit| machine.write(&unit.path, &unit.new))?;
-        self.switch("forward")?;
-        self.settle(members, PROGRAM, seconds)?;
-        machine.commit()
+        plan.run(move || {
+            machine.commit()?;
+            begun.set(begun.get() + 1);
+            self.script("back", |words| machine.on_rollback(words))
+        });
+        self.unit.iter().for_each(|unit| plan.write(machine, &unit.path, &unit.new));
+        let title = match self.activation {
+            Activation::AtNextStart => msg!(upgrade_step_stopped),
+            Activation::InPlace => msg!(upgrade_step_in_place),
+            Activation::Restart => msg!(upgrade_step_restart, unit = self.member.service.title()),
+        };
+        plan.on(machine, title).run(move || {
+            let done = self.switch("forward").and_then(|()| self.settle(members, PROGRAM, seconds));
+            done.map_err(|why| format!("{why}\n{}", self.log()))?;
+            machine.commit()
+        });
     }
 
     fn go_back(&self, members: &[ClusterMember<'_>], seconds: u32) -> Result<(), String> {

@@ -1,6 +1,6 @@
 //! The test whether a card's first boot gets to a node's folder, and can use its files.
 use super::{CardVerdict, CardView, FIRSTRUN, USER_DATA, yaml_error};
-use crate::doctor::FindingLevel::{Fault, Warning};
+use crate::FindingLevel::{Fault, Warning};
 
 const UNIT: &str = "etc/systemd/system/latido-first-boot.service";
 

@@ -1,7 +1,7 @@
 //! The test whether a card becomes one of its configuration's nodes: its host name, its key, and
 //! the other files that the configuration names.
 use super::{CardVerdict, CardView};
-use crate::doctor::FindingLevel::{Fault, Note, Warning};
+use crate::FindingLevel::{Fault, Note, Warning};
 use latido_config::{
     Diagnostic, LATIDO_TOML, NodeConfig, check_keys, directory, key_file_of, load_draft,
     position_of,

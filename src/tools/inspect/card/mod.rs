@@ -17,7 +17,7 @@ pub use program::Processor;
 pub use serial::{UartNeeds, uses_header};
 
 use crate::board::Profile;
-use crate::doctor::{Finding, FindingLevel};
+use crate::{Finding, FindingLevel};
 use latido_config::NodeConfig;
 use std::path::Path;
 
@@ -40,7 +40,7 @@ struct CardVerdict(Vec<Finding>);
 
 impl CardVerdict {
     fn add(&mut self, topic: &'static str, level: FindingLevel, what: String, fix: &str) {
-        self.0.push(Finding { topic, level, what, fix: fix.to_owned() });
+        self.0.push(Finding::new(level, what, fix).about(topic));
     }
 
     fn good(&mut self, topic: &'static str, what: String) {

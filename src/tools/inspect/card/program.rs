@@ -1,7 +1,7 @@
 //! The test whether a card has a complete program that its processor runs.
 use super::{CardVerdict, CardView};
+use crate::FindingLevel;
 use crate::PROGRAM;
-use crate::doctor::FindingLevel;
 use object::read::elf::{ElfFile, FileHeader};
 use object::{Endianness, Object, ObjectSegment, elf};
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! The test whether a card's serial link has its UART, and nothing else uses that.
 use super::{CMDLINE, CONFIG_TXT, CardVerdict, CardView};
+use crate::FindingLevel::{Fault, Note, Warning};
 use crate::board::{PI_HEADER_PORT, Profile, holds_for_all};
-use crate::doctor::FindingLevel::{Fault, Note, Warning};
 use latido_config::{Medium, NodeConfig};
 
 /// What keeps a board's UART from carrying heartbeats.

@@ -3,7 +3,7 @@
 //! A floating address has a lifetime of one second, so that it expires if the daemon dies. Programs
 //! that derive router advertisements from addresses need long-lived ones.
 use super::interfaces::LocalNetwork;
-use super::local_machine::HostFinding;
+use crate::Finding;
 use latido_config::{GroupConfig, NodeConfig, Resource};
 use latido_platform::process_list::ListedProcess;
 use std::fs;
@@ -94,14 +94,14 @@ fn radvd_derives_prefix(interface: &str) -> bool {
     lines.iter().any(names_it) && lines.iter().any(|line| line.contains("prefix ::/64"))
 }
 
-pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<Finding> {
     let (dnsmasqs, mut found) = (DnsmasqOptions::all(config), Vec::new());
     for group in &config.groups {
         for floating in group.resources.iter().filter_map(Resource::address) {
             let Some(home) = here.home(floating) else { continue };
             let (address, name) = (floating.address.to_string(), &home.name);
             let mut warn =
-                |what: String, fix: &str| found.push(HostFinding::warning(&address, what, fix));
+                |what: String, fix: &str| found.push(Finding::warning(&address, what, fix));
             let is_only_one = floating.address.is_ipv6()
                 && here.neighbour(floating.address, Some(home.index)).is_none();
             let ignored = |program| {

@@ -1,11 +1,12 @@
 //! The container section of `latido check`.
-use super::local_machine::{HostFinding, written};
+use super::local_machine::written;
+use crate::Finding;
 use latido_config::{GroupConfig, NodeConfig, Resource};
 use latido_containers::compose::{ComposeSurveyor, starts_containers};
 use rustix::process::geteuid;
 
 /// What would keep a `compose` resource from starting on this node.
-pub(super) fn check(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig, node: usize) -> Vec<Finding> {
     let (mut found, mut surveyor) = (Vec::new(), ComposeSurveyor::default());
     for (place, group, resource) in resources(config) {
         // Only as root: other users cannot reach Docker, and have their own images under Podman.
@@ -19,7 +20,7 @@ pub(super) fn check(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
 }
 
 /// Warns about data that would not move, and about other resources that start containers.
-pub(super) fn advice(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn advice(config: &NodeConfig) -> Vec<Finding> {
     let (mut found, mut surveyor) = (Vec::new(), ComposeSurveyor::default());
     for (place, group, resource) in resources(config) {
         let mut warn = |text: &str, fix: &str| found.push(warning(group, resource, text, fix));
@@ -50,7 +51,7 @@ fn resources(
     })
 }
 
-fn warning(group: &GroupConfig, resource: &Resource, text: &str, fix: &str) -> HostFinding {
+fn warning(group: &GroupConfig, resource: &Resource, text: &str, fix: &str) -> Finding {
     let word = written(&resource.kind).map(|(_, word)| word).unwrap_or_default();
-    HostFinding::warning(&word, format!("group {}: {text}", group.name), fix)
+    Finding::warning(&word, format!("group {}: {text}", group.name), fix)
 }

@@ -1,6 +1,6 @@
 //! Checks of direct links (a cable from machine to machine) against this machine's network.
 use super::interfaces::LocalNetwork;
-use super::local_machine::HostFinding;
+use crate::Finding;
 use latido_config::NodeConfig;
 use latido_platform::netlink::Interface;
 use std::net::IpAddr;
@@ -11,12 +11,12 @@ const ON_ANOTHER: [&str; 5] = ["vlan", "macvlan", "macvtap", "ipvlan", "macsec"]
 const SEVERAL_CABLES: [&str; 2] = ["bond", "team"];
 
 /// Warns about interfaces whose carrier does not show whether the peer is up.
-pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<Finding> {
     let direct = config.links.iter().filter(|link| link.direct);
     direct.filter_map(|link| doubt(link.medium.interface()?, here)).collect()
 }
 
-fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
+fn doubt(name: &str, here: &LocalNetwork) -> Option<Finding> {
     let link = here.find(name)?;
     let card = below(link, here);
     match card.kind.as_deref() {
@@ -30,7 +30,7 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
                     card.name
                 );
                 let fix = format!("`ip link set {} type bond miimon 100`", card.name);
-                return Some(HostFinding::warning(name, message, fix));
+                return Some(Finding::warning(name, message, fix));
             }
         }
         Some(kind) => {
@@ -40,7 +40,7 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
                 card.name
             );
             let fix = "use the network card itself for this link, or remove `direct = true`";
-            return Some(HostFinding::warning(name, message, fix));
+            return Some(Finding::warning(name, message, fix));
         }
     }
     // Skip IPv6 link-local routers: that network exists on every interface.
@@ -51,11 +51,7 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
     let router = here.gateways.iter().find(leads)?;
     let message =
         format!("the router {router} is on {name}, so this is probably not a direct cable");
-    Some(HostFinding::warning(
-        name,
-        message,
-        "remove `direct = true`, unless that is the other node",
-    ))
+    Some(Finding::warning(name, message, "remove `direct = true`, unless that is the other node"))
 }
 
 /// The underlying interface that provides the carrier.
@@ -120,7 +116,7 @@ mod tests {
             link(8, "loop", Some("vlan"), Some(8)),
         ];
         let here = LocalNetwork { links, ..LocalNetwork::default() };
-        let said = |name: &str| doubt(name, &here).map(|found| found.message);
+        let said = |name: &str| doubt(name, &here).map(|found| found.what.to_string());
         for good in ["eth1", "eth1.42", "bond0", "lan1", "macsec0", "missing"] {
             assert_eq!(said(good), None, "{good}");
         }

@@ -1,10 +1,10 @@
 //! The checks of this machine's DRBD resources.
-use super::local_machine::HostFinding;
+use crate::Finding;
 use latido_config::{NodeConfig, ResourceSpec};
 use latido_storage::drbd::DrbdSettings;
 
 /// A warning for each DRBD resource of this machine whose settings can lose writes.
-pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<Finding> {
     let program = std::env::current_exe().ok().filter(|path| path.exists());
     let program = program.unwrap_or_else(|| crate::PROGRAM.into());
     let resources = config.groups.iter().flat_map(|group| &group.resources);
@@ -20,7 +20,7 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
              the resource, then run `drbdadm adjust {name}`; see docs/drbd.md",
             program.display()
         );
-        Some(HostFinding::warning(name, message, fix))
+        Some(Finding::warning(name, message, fix))
     });
     found.collect()
 }

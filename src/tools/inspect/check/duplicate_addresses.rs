@@ -1,6 +1,7 @@
 //! Duplicate address detection on the LAN for the configured addresses (RFC 5227).
 use super::interfaces::LocalNetwork;
-use super::local_machine::{DuplicateSearch, HostFinding};
+use super::local_machine::DuplicateSearch;
+use crate::Finding;
 use crate::old_daemons::OldDaemon;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
 use latido_platform::neighbour::{self, AddressHolder};
@@ -18,7 +19,7 @@ pub(super) fn taken(
     node: usize,
     here: &LocalNetwork,
     probe: DuplicateSearch<'_>,
-) -> Vec<HostFinding> {
+) -> Vec<Finding> {
     let groups = config.groups.iter().filter(|group| group.prefer.contains(&node));
     let wanted = groups.flat_map(|group| &group.resources).filter_map(|resource| {
         let ResourceSpec::Address(address) = &resource.kind else { return None };
@@ -67,16 +68,16 @@ pub(super) fn taken(
     found
 }
 
-fn finding(&AddressHolder { address, mac, .. }: &AddressHolder) -> HostFinding {
+fn finding(&AddressHolder { address, mac, .. }: &AddressHolder) -> Finding {
     let mac = neighbour::show(mac);
     let message = format!("{address} is already in use by {mac}");
     let fix = "choose an unused address (ignore this if another node is running the group)";
-    HostFinding::warning(&address.to_string(), message, fix)
+    Finding::warning(&address.to_string(), message, fix)
 }
 
-fn node_finding(address: IpAddr) -> HostFinding {
+fn node_finding(address: IpAddr) -> Finding {
     let message = format!("{address} is another node's own address, not a floating address");
-    HostFinding::warning(&address.to_string(), message, "choose an unused address")
+    Finding::warning(&address.to_string(), message, "choose an unused address")
 }
 
 /// Where to probe for an IPv4 address: an Ethernet interface that is up and in its network.

@@ -2,7 +2,8 @@
 //!
 //! The comparison uses the effective settings, so it also covers an older or modified
 //! hardening.conf.
-use super::local_machine::{HostFinding, written};
+use super::local_machine::written;
+use crate::Finding;
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{CheckKind, DeviceKind, Medium, NodeConfig, NotifyMethod, ResourceSpec};
 use latido_platform::systemd;
@@ -50,7 +51,7 @@ enum UnitNeed {
 struct UnitSettings(String);
 
 /// A warning for each feature that the unit breaks, with the unit settings that fix it.
-pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<Finding> {
     let shown = systemd::is_running().then(|| systemd::run(&["show", "latido.service"], LIMIT));
     let unit = UnitSettings(shown.flatten().unwrap_or_default());
     if !unit.values("LoadState").eq(["loaded"]) {
@@ -70,7 +71,7 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
             let fix = format!(
                 "run `systemctl edit latido`, add `{lines}` under [Service], and restart it"
             );
-            found.push(HostFinding::warning(&word, message, fix));
+            found.push(Finding::warning(&word, message, fix));
         }
     }
     found.dedup();
@@ -78,7 +79,7 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
 }
 
 /// Warns about resources that need the host's mounts, and root programs whose needs are unknown.
-fn confined(config: &NodeConfig) -> Vec<HostFinding> {
+fn confined(config: &NodeConfig) -> Vec<Finding> {
     let mut found = Vec::new();
     let mut programs: Vec<String> = Vec::new();
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
@@ -96,7 +97,7 @@ fn confined(config: &NodeConfig) -> Vec<HostFinding> {
                     "the hardening of latido.service breaks {key} {name}: the unit has private \
                      mounts and no access to disks"
                 );
-                found.push(HostFinding::warning(&name, message, REMOVE));
+                found.push(Finding::warning(&name, message, REMOVE));
             }
         }
     }
@@ -118,7 +119,7 @@ fn confined(config: &NodeConfig) -> Vec<HostFinding> {
             "the hardening of latido.service may break {name}: it and its child processes \
              inherit read-only file systems and few capabilities"
         );
-        HostFinding::warning(name, message, format!("test it under this unit, or {REMOVE}"))
+        Finding::warning(name, message, format!("test it under this unit, or {REMOVE}"))
     }));
     found
 }

@@ -1,6 +1,6 @@
 //! Checks of a configuration against this machine's network: missing interfaces, mismatched
 //! netmasks and addresses.
-use super::local_machine::HostFinding;
+use crate::Finding;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec, suggest};
 use latido_platform::netlink::{self, Interface, Ipv4Setting, NetlinkSocket};
 use std::net::IpAddr;
@@ -138,8 +138,8 @@ fn named(config: &NodeConfig) -> Vec<&str> {
 }
 
 /// Returns all mismatches between the configuration and this machine's network.
-pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
-    let mut found: Vec<HostFinding> =
+pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<Finding> {
+    let mut found: Vec<Finding> =
         named(config).into_iter().filter_map(|name| interface(name, config, here)).collect();
     found.extend(config.links.iter().filter_map(|link| own_peers(link, here)));
     found.extend(own_references(config, here));
@@ -152,10 +152,10 @@ pub(super) fn check(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding
 }
 
 /// Warns about an interface that is missing, down, or a port of a bridge or bond.
-fn interface(name: &str, config: &NodeConfig, here: &LocalNetwork) -> Option<HostFinding> {
+fn interface(name: &str, config: &NodeConfig, here: &LocalNetwork) -> Option<Finding> {
     let Some(link) = here.find(name) else {
         let message = format!("interface {name} does not exist on this machine");
-        return Some(HostFinding::warning(name, message, meant(name, config, here)));
+        return Some(Finding::warning(name, message, meant(name, config, here)));
     };
     if let Some(master) = here.above(link) {
         let (kind, master) = (master.kind.as_deref().unwrap_or("bridge"), &master.name);
@@ -163,15 +163,11 @@ fn interface(name: &str, config: &NodeConfig, here: &LocalNetwork) -> Option<Hos
             "{name} is a port of the {kind} {master}, which receives its traffic: links and \
              addresses do not work on it"
         );
-        return Some(HostFinding::warning(
-            name,
-            message,
-            format!("write {master} instead of {name}"),
-        ));
+        return Some(Finding::warning(name, message, format!("write {master} instead of {name}")));
     }
     (!link.up).then(|| {
         let fix = format!("run `ip link set {name} up`, and make sure it comes up at boot");
-        HostFinding::warning(name, format!("interface {name} is down"), fix)
+        Finding::warning(name, format!("interface {name} is down"), fix)
     })
 }
 
@@ -204,7 +200,7 @@ fn meant(name: &str, config: &NodeConfig, here: &LocalNetwork) -> String {
 
 /// Detects a link whose only peer is this machine, as when a `ucast` line is copied unchanged from
 /// the other node.
-fn own_peers(link: &latido_config::Link, here: &LocalNetwork) -> Option<HostFinding> {
+fn own_peers(link: &latido_config::Link, here: &LocalNetwork) -> Option<Finding> {
     let Medium::Unicast { peers, interface, .. } = &link.medium else { return None };
     let own = |peer: &String| {
         let peer: IpAddr = peer.parse().ok()?;
@@ -216,12 +212,12 @@ fn own_peers(link: &latido_config::Link, here: &LocalNetwork) -> Option<HostFind
             "{first} is this machine's own address: no heartbeats go to a peer over {interface}"
         );
         let fix = "add the other node's address; the same file then works on both nodes";
-        HostFinding::warning(first, message, fix)
+        Finding::warning(first, message, fix)
     })
 }
 
 /// Reports reference hosts that refer to this machine and are therefore always reachable.
-fn own_references(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
+fn own_references(config: &NodeConfig, here: &LocalNetwork) -> Vec<Finding> {
     // Addresses listed in a link are already reported, whichever node they belong to.
     let named = |host: &String| {
         config.links.iter().any(|link| match &link.medium {
@@ -240,18 +236,18 @@ fn own_references(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> 
              unplugged"
         );
         let fix = "use a router or switch on the client network that both nodes should reach";
-        HostFinding::warning(host, message, fix)
+        Finding::warning(host, message, fix)
     };
     hosts.map(warning).collect()
 }
 
-fn gateway(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
+fn gateway(wanted: &AddressConfig, here: &LocalNetwork) -> Option<Finding> {
     let address = wanted.address;
     here.gateways.contains(&address).then(|| {
         let message =
             format!("{address} is this machine's default gateway: the router already uses it");
         let fix = "choose an unused address, or correct the gateway if this cluster is the router";
-        HostFinding::warning(&address.to_string(), message, fix)
+        Finding::warning(&address.to_string(), message, fix)
     })
 }
 
@@ -279,7 +275,7 @@ pub(super) fn on_loopback(config: &NodeConfig, here: &LocalNetwork) -> Vec<Strin
 
 /// Warns if the prefix length differs from the interface's. A shorter prefix makes remote hosts
 /// look local; a longer one excludes local hosts.
-fn mask(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
+fn mask(wanted: &AddressConfig, here: &LocalNetwork) -> Option<Finding> {
     let (address, prefix) = (wanted.address, wanted.prefix?);
     // A host prefix (/32 or /128) is intentional.
     if prefix == bits(address) {
@@ -305,11 +301,7 @@ fn mask(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
          clients",
         own.address, own.prefix
     );
-    Some(HostFinding::warning(
-        &address.to_string(),
-        message,
-        format!("write {address}/{}", own.prefix),
-    ))
+    Some(Finding::warning(&address.to_string(), message, format!("write {address}/{}", own.prefix)))
 }
 
 /// Whether a route's gateway is in the address's subnet, as on a router with one public address.
@@ -324,7 +316,7 @@ fn has_gateway(wanted: &AddressConfig, config: &NodeConfig) -> bool {
 }
 
 /// Warns about an address whose subnet is not on its configured interface.
-fn elsewhere(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
+fn elsewhere(wanted: &AddressConfig, here: &LocalNetwork) -> Option<Finding> {
     let address = wanted.address;
     let Some(name) = &wanted.interface else { return nowhere(address, here) };
     let link = here.find(name).filter(|link| !link.loopback)?;
@@ -337,11 +329,11 @@ fn elsewhere(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding>
         "{address} is configured on {name}, but its network is on {other}, which has {}/{}",
         own.address, own.prefix
     );
-    Some(HostFinding::warning(&address.to_string(), message, format!("did you mean {other}?")))
+    Some(Finding::warning(&address.to_string(), message, format!("did you mean {other}?")))
 }
 
 /// Reports an address that is outside all local networks, on an interface that has other addresses.
-fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Option<HostFinding> {
+fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Option<Finding> {
     let address = wanted.address;
     let lasts = |own: &&netlink::IfAddress| {
         let link_local = matches!(own.address, IpAddr::V6(v6) if v6.is_unicast_link_local());
@@ -360,11 +352,11 @@ fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Opt
     );
     let fix =
         format!("correct the address; if it is routed here, write {address}/{}", bits(address));
-    Some(HostFinding::warning(&address.to_string(), message, fix))
+    Some(Finding::warning(&address.to_string(), message, fix))
 }
 
 /// Reports an address that is outside all local networks and has no interface configured.
-fn nowhere(address: IpAddr, here: &LocalNetwork) -> Option<HostFinding> {
+fn nowhere(address: IpAddr, here: &LocalNetwork) -> Option<Finding> {
     let known = here.addresses.iter().any(|own| own.address == address)
         || here.neighbour(address, None).is_some();
     (!known).then(|| {
@@ -374,7 +366,7 @@ fn nowhere(address: IpAddr, here: &LocalNetwork) -> Option<HostFinding> {
             "correct the address, or set its interface; available: {}",
             here.usable().join(", ")
         );
-        HostFinding::warning(&address.to_string(), message, fix)
+        Finding::warning(&address.to_string(), message, fix)
     })
 }
 
@@ -429,7 +421,7 @@ mod tests {
         let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file.clone()));
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let found = check(&config, &here()).into_iter();
-        found.map(|one| format!("{}; {}", one.message, one.fix)).collect()
+        found.map(|one| format!("{}; {}", one.what, one.fix)).collect()
     }
 
     #[test]

@@ -4,20 +4,12 @@ use super::{
     uplink,
 };
 use crate::old_daemons::{self, OldDaemon};
-use latido_config::{Diagnostic, Medium, NodeConfig, ResourceSpec, Severity, about};
+use crate::{Finding, FindingLevel};
+use latido_config::{Medium, NodeConfig, ResourceSpec};
 use latido_messages::ids;
 use latido_node::{fence, link};
 use latido_platform::netlink::Lifetime;
 use latido_resource::Inspection;
-
-/// A finding, and the word in the configuration that it refers to.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct HostFinding {
-    pub(crate) severity: Severity,
-    pub(crate) word: String,
-    pub(crate) message: String,
-    pub(crate) fix: String,
-}
 
 /// The floating addresses to probe for duplicates. An address that a node owns is no conflict.
 #[derive(Clone, Copy)]
@@ -29,18 +21,6 @@ pub enum DuplicateSearch<'a> {
     /// No addresses, because the daemon that is about to be replaced holds them, possibly on this
     /// machine.
     Adopting,
-}
-
-impl HostFinding {
-    pub(super) fn warning(word: &str, message: impl Into<String>, fix: impl Into<String>) -> Self {
-        let (message, fix) = (message.into(), fix.into());
-        HostFinding { severity: Severity::Warning, word: word.to_owned(), message, fix }
-    }
-
-    /// Converts the finding to a diagnostic with a file position.
-    pub(super) fn into_diagnostic(self, config: &NodeConfig) -> Diagnostic {
-        about(&config.source, &self.word, self.severity, &self.message, &self.fix)
-    }
 }
 
 /// The configuration key and value that identify a service or script.
@@ -61,7 +41,7 @@ pub(super) fn written(kind: &ResourceSpec) -> Option<(&'static str, String)> {
 }
 
 /// Problems that would make a takeover fail on this node, each located at its resource.
-fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
+fn obstacles(config: &NodeConfig, node: usize) -> Vec<Finding> {
     let text = std::fs::read_to_string(config.source.path()).unwrap_or_default();
     let mut found = Vec::new();
     for group in config.groups.iter().filter(|group| group.prefer.contains(&node)) {
@@ -80,18 +60,14 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
             let message = format!("group {}: {}", group.name, obstacle.why);
             let fix =
                 "repair this node or correct the entry; otherwise a takeover fails on this node";
-            found.push(HostFinding::warning(&word, message, fix));
+            found.push(Finding::warning(&word, message, fix));
         }
     }
     found
 }
 
 /// Warnings about this machine that do not keep a node from working.
-pub fn machine_advice(config: &NodeConfig) -> Vec<Diagnostic> {
-    advice(config).into_iter().map(|one| one.into_diagnostic(config)).collect()
-}
-
-pub(crate) fn advice(config: &NodeConfig) -> Vec<HostFinding> {
+pub fn machine_advice(config: &NodeConfig) -> Vec<Finding> {
     let Some(here) = interfaces::LocalNetwork::current(config) else { return Vec::new() };
     let found =
         super::address_readers::check(config, &here).into_iter().chain(leases(config, &here));
@@ -99,7 +75,7 @@ pub(crate) fn advice(config: &NodeConfig) -> Vec<HostFinding> {
 }
 
 /// Warns about unicast `peers` that are dynamic (DHCP or autoconfigured) addresses of this machine.
-fn leases(config: &NodeConfig, here: &interfaces::LocalNetwork) -> Vec<HostFinding> {
+fn leases(config: &NodeConfig, here: &interfaces::LocalNetwork) -> Vec<Finding> {
     let peers = config.links.iter().flat_map(|link| match &link.medium {
         Medium::Unicast { peers, .. } => &peers[..],
         _ => &[],
@@ -109,7 +85,7 @@ fn leases(config: &NodeConfig, here: &interfaces::LocalNetwork) -> Vec<HostFindi
         own.is_some_and(|own| own.is_the_machines() && own.lifetime != Lifetime::FOREVER)
     };
     let warning = |peer: &String| {
-        HostFinding::warning(
+        Finding::warning(
             peer,
             format!(
                 "{peer} is a DHCP lease or autoconfigured: if this machine gets another \
@@ -127,37 +103,30 @@ pub(super) fn notes(config: &NodeConfig) -> Vec<String> {
     here.iter().flat_map(|here| interfaces::on_loopback(config, here)).collect()
 }
 
-/// Returns the errors and warnings for this machine. `node` is this machine's index.
-pub fn machine_findings(
-    config: &NodeConfig,
-    node: usize,
-    probe: DuplicateSearch<'_>,
-) -> Vec<Diagnostic> {
-    findings(config, node, probe).into_iter().map(|one| one.into_diagnostic(config)).collect()
-}
-
+/// What this machine lacks, and what would give a resource a second owner.
+/// `node` is this machine's index.
 pub(crate) fn findings(
     config: &NodeConfig,
     node: usize,
     probe: DuplicateSearch<'_>,
-) -> Vec<HostFinding> {
+) -> Vec<Finding> {
     let mut found = Vec::new();
     let own = match latido_resource::find_own_address(config) {
         Ok(own) => {
-            own.map(|own| HostFinding::warning(&own.address.to_string(), own.problem(), own.fix))
+            own.map(|own| Finding::warning(&own.address.to_string(), own.problem(), own.fix))
         }
-        Err(why) => Some(HostFinding::warning("", why, "see `ip address`")),
+        Err(why) => Some(Finding::warning("", why, "see `ip address`")),
     };
     // Prefer this finding: an address added by the old daemon looks like the machine's own.
     let old = old_daemons::conflict(&OldDaemon::all(), config)
-        .map(|(what, fix)| HostFinding::warning("", what, fix));
-    let own = own.map(|finding| HostFinding { severity: Severity::Error, ..finding });
+        .map(|(what, fix)| Finding::warning("", what, fix));
+    let own = own.map(|finding| Finding { is_error: true, ..finding });
     found.extend(old.or(own).filter(|_| !matches!(probe, DuplicateSearch::Adopting)));
     if let Some(here) = interfaces::LocalNetwork::current(config) {
         // Do not warn about addresses that are already in service under the old daemon.
-        let is_proven = |it: &HostFinding| {
+        let is_proven = |it: &Finding| {
             matches!(probe, DuplicateSearch::Adopting)
-                && config.addresses().any(|one| one.address.to_string() == it.word)
+                && config.addresses().any(|one| Some(one.address.to_string()) == it.place)
         };
         found.extend(interfaces::check(config, &here).into_iter().filter(|it| !is_proven(it)));
         found.extend(direct_links::check(config, &here));
@@ -184,24 +153,24 @@ pub(crate) fn findings(
         let message =
             format!("{name} of group {group} is also enabled at boot: it would run on two nodes");
         let remedy = format!("run `systemctl disable {name}` on every node: Latido starts it");
-        found.push(HostFinding::warning(&name, message, remedy));
+        found.push(Finding::warning(&name, message, remedy));
     }
     for link in &config.links {
-        let named = |one: &HostFinding| Some(one.word.as_str()) == link.medium.interface();
+        let named = |one: &Finding| one.place.as_deref() == link.medium.interface();
         if !found.iter().any(named)
             && let Some(why) = link::unsuitable(link)
         {
             let message = format!("link {}: {}", why.link, why.why);
             let word = link.medium.interface().unwrap_or_default();
-            found.push(HostFinding::warning(word, message, why.fix));
+            found.push(Finding::warning(word, message, why.fix));
         }
     }
     for name in fence::missing(&config.fencing) {
         let message = format!("fence program {name} is missing on this machine");
-        found.push(HostFinding::warning(name, message, "install it: fencing fails without it"));
+        found.push(Finding::warning(name, message, "install it: fencing fails without it"));
     }
     for (name, why) in fence::rejected(config) {
-        found.push(HostFinding::warning(name, why, "it cannot fence until this is fixed"));
+        found.push(Finding::warning(name, why, "it cannot fence until this is fixed"));
     }
-    found
+    found.into_iter().map(|it| Finding { level: FindingLevel::Fault, ..it }).collect()
 }

@@ -22,12 +22,12 @@ mod uplink;
 
 pub use gate::Tried;
 pub use interfaces::LocalNetwork;
-pub(crate) use local_machine::HostFinding;
-pub use local_machine::{DuplicateSearch, machine_advice, machine_findings};
+pub use local_machine::{DuplicateSearch, machine_advice};
 pub use page::page_obstacles;
 pub use serial::ports as serial_ports;
 
-use crate::guards::{ConfigVersion, GuardOccasion, Objection, against_daemon};
+use crate::Finding;
+use crate::guards::{ConfigVersion, GuardOccasion, against_daemon};
 use crate::running::RunningNode;
 use latido_config::{
     ConfigSource, Diagnostic, LinkMismatch, Loaded, NodeConfig, Severity, about, deaf_links,
@@ -94,9 +94,8 @@ impl CheckedConfigs {
     pub fn look_here(&mut self, name: Option<&str>, runtime_dir: &Path) {
         for (source, Loaded { config, diagnostics }) in &mut self.checked {
             let Some(config) = &*config else { continue };
-            let mut found = Vec::from_iter(
-                takeover::slow(config).into_iter().map(|one| one.into_diagnostic(config)),
-            );
+            let slow = takeover::slow(config);
+            let mut found = Vec::from_iter(slow.iter().filter_map(|it| it.diagnostic(config)));
             if let Ok(node) = config.find_node(name) {
                 let running = RunningNode::at(runtime_dir).filter(|running| {
                     let cluster = running.config.as_ref().map(|it| &it.cluster);
@@ -104,7 +103,7 @@ impl CheckedConfigs {
                         && (running.source == *source || cluster == Some(&config.cluster))
                 });
                 let new = ConfigVersion { config, node, diagnostics };
-                let objections: Vec<Objection> =
+                let objections: Vec<Finding> =
                     against_daemon(GuardOccasion::Check, new, running.as_ref(), |change| {
                         change.objections().collect()
                     });

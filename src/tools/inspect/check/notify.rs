@@ -1,13 +1,13 @@
 //! Checks of the prerequisites of notifications: missing programs, passwords and certificates, and
 //! world-readable secrets.
-use super::local_machine::HostFinding;
+use crate::Finding;
 use latido_config::{Login, Mail, NodeConfig, NotifyMethod};
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 /// Warnings about the `[[notify]]` and `[[ddns]]` tables.
-pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<Finding> {
     let mut found = Vec::new();
     for ddns in &config.web.ddns {
         found.extend(secret_file(&ddns.login.password_file));
@@ -36,36 +36,36 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     found
 }
 
-fn sendmail() -> Option<HostFinding> {
+fn sendmail() -> Option<Finding> {
     let there = Mail::SENDMAIL.iter().any(|path| Path::new(path).exists());
     let message = "this machine has no `sendmail`: this mail cannot be sent";
     let fix = "install a mail server (such as nullmailer), or set `server = \"smtp.…\"`";
-    (!there).then(|| HostFinding::warning("mail", message, fix))
+    (!there).then(|| Finding::warning("mail", message, fix))
 }
 
 /// Warns unless everybody may execute the program: the web companion is unprivileged.
-fn runnable(program: &str) -> Option<HostFinding> {
+fn runnable(program: &str) -> Option<Finding> {
     let mode = match std::fs::metadata(program) {
         Ok(metadata) if metadata.is_file() => metadata.mode(),
         _ => {
             let message = format!("program {program} does not exist on this machine");
-            return Some(HostFinding::warning(program, message, "install it, or correct its name"));
+            return Some(Finding::warning(program, message, "install it, or correct its name"));
         }
     };
     let message = format!("{program} is not executable by the unprivileged notification user");
     (mode & 0o001 == 0)
-        .then(|| HostFinding::warning(program, message, format!("`chmod o+rx {program}`")))
+        .then(|| Finding::warning(program, message, format!("`chmod o+rx {program}`")))
 }
 
 /// Warns if a file does not exist.
-pub(super) fn missing(path: &Path, fix: &str) -> Option<HostFinding> {
+pub(super) fn missing(path: &Path, fix: &str) -> Option<Finding> {
     let error = std::fs::metadata(path).err().filter(|why| why.kind() == ErrorKind::NotFound)?;
     let path = path.display().to_string();
-    Some(HostFinding::warning(&path, format!("{path}: {error}"), fix))
+    Some(Finding::warning(&path, format!("{path}: {error}"), fix))
 }
 
 /// Warns if a secret file is missing, empty or accessible to all users.
-pub(super) fn secret_file(path: &Path) -> Option<HostFinding> {
+pub(super) fn secret_file(path: &Path) -> Option<Finding> {
     if let Some(found) = missing(path, "write the secret there, and `chmod 600` it") {
         return Some(found);
     }
@@ -76,7 +76,7 @@ pub(super) fn secret_file(path: &Path) -> Option<HostFinding> {
     if !metadata.is_file() || metadata.len() == 0 {
         let what = if metadata.is_file() { "is empty" } else { "is not a file" };
         let message = format!("{path} {what}: it must contain a secret");
-        return Some(HostFinding::warning(
+        return Some(Finding::warning(
             &word,
             message,
             "write the secret to a file and give its path",
@@ -84,5 +84,5 @@ pub(super) fn secret_file(path: &Path) -> Option<HostFinding> {
     }
     let open = metadata.mode() & 0o007 != 0;
     let message = format!("{path} contains a secret, but all local users can read or change it");
-    open.then(|| HostFinding::warning(&word, message, format!("`chmod 600 {path}`")))
+    open.then(|| Finding::warning(&word, message, format!("`chmod 600 {path}`")))
 }

@@ -1,6 +1,6 @@
 //! Checks of the configuration against the metadata of this machine's OCF agents: unknown and
 //! missing parameters, and timeouts that are too short.
-use super::local_machine::HostFinding;
+use crate::Finding;
 use latido_config::{NodeConfig, Ocf, Resource, ResourceSpec, format_duration, suggest};
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ struct AgentMetadata {
 }
 
 /// Warnings about the OCF agents of a configuration.
-pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<Finding> {
     let mut found = Vec::new();
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
         if let ResourceSpec::Ocf(ocf) = &resource.kind
@@ -31,7 +31,7 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     found
 }
 
-fn compare(resource: &Resource, ocf: &Ocf, agent: &AgentMetadata) -> Vec<HostFinding> {
+fn compare(resource: &Resource, ocf: &Ocf, agent: &AgentMetadata) -> Vec<Finding> {
     let title = ocf.title();
     let mut found = Vec::new();
     let known = || agent.params.iter().map(|(name, _)| name.as_str());
@@ -44,28 +44,24 @@ fn compare(resource: &Resource, ocf: &Ocf, agent: &AgentMetadata) -> Vec<HostFin
             Some(meant) => format!("did you mean `{meant}`?"),
             None => format!("its parameters are {}", known().collect::<Vec<_>>().join(", ")),
         };
-        found.push(HostFinding::warning(name, format!("{title} has no parameter `{name}`"), fix));
+        found.push(Finding::warning(name, format!("{title} has no parameter `{name}`"), fix));
     }
     for (name, _) in agent.params.iter().filter(|(_, needed)| *needed) {
         if !ocf.params.iter().any(|(given, value)| given == name && !value.is_empty()) {
             let message = format!("{title} needs the parameter `{name}` to start");
-            found.push(HostFinding::warning(
-                &title,
-                message,
-                format!("add `{name} = \"…\"` to it"),
-            ));
+            found.push(Finding::warning(&title, message, format!("add `{name} = \"…\"` to it")));
         }
     }
     if ocf.promotable && !agent.actions.is_empty() && agent.limit("promote").is_none() {
         let message = format!("{title} cannot be promoted: it runs on one node only");
-        found.push(HostFinding::warning(&title, message, "remove `promotable = true`"));
+        found.push(Finding::warning(&title, message, "remove `promotable = true`"));
     }
     found.extend(short(resource, &title, agent));
     found
 }
 
 /// Warns about timeouts that are shorter than the agent recommends.
-fn short(resource: &Resource, title: &str, agent: &AgentMetadata) -> Option<HostFinding> {
+fn short(resource: &Resource, title: &str, agent: &AgentMetadata) -> Option<Finding> {
     let advised = |names: [&str; 2]| names.iter().filter_map(|name| agent.limit(name)?).max();
     let monitoring = &resource.monitoring;
     let monitored = monitoring.every.map(|_| monitoring.timeout);
@@ -82,7 +78,7 @@ fn short(resource: &Resource, title: &str, agent: &AgentMetadata) -> Option<Host
     (!longer.is_empty()).then(|| {
         let message = format!("the timeouts of {title} may be too short");
         let fix = format!("the agent recommends `{}`", longer.join(", "));
-        HostFinding::warning(title, message, fix)
+        Finding::warning(title, message, fix)
     })
 }
 
@@ -219,7 +215,7 @@ mod tests {
         };
         let resource = Resource::new(ResourceSpec::Ocf(ocf.clone()));
         let found = compare(&resource, &ocf, &AgentMetadata::read(TEXT));
-        found.into_iter().map(|one| (one.message, one.fix)).collect()
+        found.into_iter().map(|one| (one.what.into(), one.fix.into())).collect()
     }
 
     #[test]

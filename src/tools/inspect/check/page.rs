@@ -1,7 +1,7 @@
 //! Checks of the prerequisites of the status page: missing users, passwords and certificates,
 //! expired certificates, world-readable secrets, and ports in use.
-use super::local_machine::HostFinding;
 use super::notify::{missing, secret_file};
+use crate::Finding;
 use latido_config::{NodeConfig, Tls};
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,13 +10,13 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
 /// Warnings about `[page]`, and about features that need the web companion if it is not built in.
-pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig) -> Vec<Finding> {
     let mut found = Vec::new();
     if cfg!(not(feature = "web")) && config.web.is_wanted() {
         let message = "this build has no status page, metrics, notifications or dynamic DNS";
         let fix =
             "build with the default features, or remove [page], [metrics], [[notify]] and [[ddns]]";
-        found.push(HostFinding::warning("desk", message, fix));
+        found.push(Finding::warning("desk", message, fix));
     }
     let Some(page) = &config.web.page else { return found };
     let users = page.users.display().to_string();
@@ -25,19 +25,19 @@ pub(super) fn check(config: &NodeConfig) -> Vec<HostFinding> {
     } else if page.login {
         let message = format!("the status page requires a login, but {users} does not exist");
         let fix = "run `latido page user add NAME`, then `latido apply`";
-        found.push(HostFinding::warning("login", message, fix));
+        found.push(Finding::warning("login", message, fix));
     }
     if let Some(Tls::Given { certificate, key }) = &page.tls {
         let fix = "give the path of the page's certificate, or set `tls = true` to generate one";
         found.extend(missing(certificate, fix));
         found.extend(secret_file(key));
     }
-    found.extend(obstacles(config));
+    found.extend(page_obstacles(config));
     found
 }
 
 /// Problems that make the page unreachable now or soon: its certificate, and ports in use.
-fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
+pub fn page_obstacles(config: &NodeConfig) -> Vec<Finding> {
     let page = config.web.page.as_ref();
     let metrics = config.web.metrics.iter().flat_map(|metrics| &metrics.listen);
     let addresses = page.into_iter().flat_map(|page| &page.listen).chain(metrics);
@@ -45,25 +45,20 @@ fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
     let ports = addresses.into_iter().filter(|at| is_taken(**at)).map(|at| {
         let message = format!("cannot listen on {at}: in use by another program");
         let fix = "find it with `ss -ltnp` and stop it, or change the port in `listen`";
-        HostFinding::warning(&at.to_string(), message, fix)
+        Finding::warning(&at.to_string(), message, fix)
     });
     ports.chain(page.and_then(|page| bad_certificate(page.tls.as_ref()?))).collect()
 }
 
-/// The problems that make the status page unreachable, each with its fix, for `latido doctor`.
-pub fn page_obstacles(config: &NodeConfig) -> Vec<(String, String)> {
-    obstacles(config).into_iter().map(|found| (found.message, found.fix)).collect()
-}
-
 #[cfg(feature = "web")]
-fn bad_certificate(tls: &Tls) -> Option<HostFinding> {
+fn bad_certificate(tls: &Tls) -> Option<Finding> {
     let Tls::Given { certificate, key } = tls else { return None };
     let [why, fix] = latido_web::certificate_problem(certificate, key)?;
-    Some(HostFinding::warning(&certificate.display().to_string(), why, fix))
+    Some(Finding::warning(&certificate.display().to_string(), why, fix))
 }
 
 #[cfg(not(feature = "web"))]
-fn bad_certificate(_: &Tls) -> Option<HostFinding> {
+fn bad_certificate(_: &Tls) -> Option<Finding> {
     None
 }
 

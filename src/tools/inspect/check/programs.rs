@@ -1,5 +1,5 @@
 //! Checks for programs that are missing on this machine or unsafe to run as root.
-use super::local_machine::HostFinding;
+use crate::Finding;
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{CheckKind, NodeConfig};
 use latido_messages::msg;
@@ -31,7 +31,7 @@ const FIX: &str =
     "run that command on every node; programs run as root must be writable only by root";
 
 /// Warns about missing programs and users.
-pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn missing(config: &NodeConfig) -> Vec<Finding> {
     let mut found = Vec::new();
     let named = config.programs.iter().filter_map(|program| program.command.first());
     let hook = config.hooks.iter().filter_map(|hooks| hooks.program.first());
@@ -39,7 +39,7 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
         // For Heartbeat files this was reported during parsing.
         if !config.source.is_heartbeat() && !Path::new(program).is_file() {
             let message = format!("program {program} does not exist on this machine");
-            found.push(HostFinding::warning(program, message, "install it, or correct its name"));
+            found.push(Finding::warning(program, message, "install it, or correct its name"));
         }
     }
     for program in &config.programs {
@@ -47,16 +47,16 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
         if let Some((user, Err(why))) = user {
             let path = program.command.first().map_or("", String::as_str);
             let fix = "create the user or choose another, or the program cannot start";
-            found.push(HostFinding::warning(user, format!("{path}: {why}"), fix));
+            found.push(Finding::warning(user, format!("{path}: {why}"), fix));
         }
     }
     found
 }
 
 /// Warns about checks of real servers that cannot run here.
-pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<Finding> {
     let supports_https = latido_checks::supports_https();
-    let mut found: Vec<HostFinding> = Vec::new();
+    let mut found: Vec<Finding> = Vec::new();
     for check in config.balance.checks() {
         let (word, why) = match &check.kind {
             CheckKind::Exec { command, user } => (
@@ -70,20 +70,19 @@ pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<HostFinding> {
         };
         let Some(why) = why else { continue };
         let message = format!("real servers cannot be checked: {why}");
-        if !found.iter().any(|known| known.message == message) {
+        if !found.iter().any(|known| *known.what == *message) {
             let fix = "repair this node or correct the check; otherwise failed servers stay in use";
-            found.push(HostFinding::warning(word, message, fix));
+            found.push(Finding::warning(word, message, fix));
         }
     }
     found
 }
 
 /// Warns about tracked checks and notify programs that cannot run here.
-pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
-    let mut found: Vec<HostFinding> = Vec::new();
+pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<Finding> {
+    let mut found: Vec<Finding> = Vec::new();
     let mut examine = |command: &[String], why: Option<latido_messages::Message>, fix| {
-        let finding =
-            command.first().zip(why).map(|(word, why)| HostFinding::warning(word, why, fix));
+        let finding = command.first().zip(why).map(|(word, why)| Finding::warning(word, why, fix));
         found.extend(finding.filter(|it| !found.contains(it)));
     };
     for tracked in config.tracked_checks(node) {
@@ -107,24 +106,24 @@ pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
 
 /// Warns about programs that fail the permission check or share a user with a companion, and about
 /// a configuration that others can change. Resources and fence devices are checked elsewhere.
-pub(super) fn untrusted(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn untrusted(config: &NodeConfig) -> Vec<Finding> {
     let mut found = Vec::new();
     let tools = TOOLS.iter().map(|tool| vec![(*tool).to_owned()]);
     for command in run_by_root(config).into_iter().chain(tools) {
         if let (Some(program), Err(why)) = (command.first(), reject_untrusted_command(&command)) {
-            found.push(HostFinding::warning(program, format!("{program} {why}"), FIX));
+            found.push(Finding::warning(program, format!("{program} {why}"), FIX));
         }
     }
     // Only /usr matters: unlike this shell's `PATH`, the unit's has no private directories.
     for (dir, why) in untrusted_in_path().iter().filter(|(dir, _)| dir.starts_with("/usr")) {
         let message = format!("{} is excluded from PATH; a program in it {why}", dir.display());
-        found.push(HostFinding::warning("", message, FIX));
+        found.push(Finding::warning("", message, FIX));
     }
     let text = std::fs::read_to_string(config.source.path()).unwrap_or_default();
     for word in OWN_USERS.map(|name| format!("user = \"{name}\"")) {
         if text.contains(&word) {
             let message = "a program run as this user can read the files of a Latido process";
-            found.push(HostFinding::warning(&word, message, "use latido-exec or another user"));
+            found.push(Finding::warning(&word, message, "use latido-exec or another user"));
         }
     }
     // A draft outside /etc may belong to any user.
@@ -135,7 +134,7 @@ pub(super) fn untrusted(config: &NodeConfig) -> Vec<HostFinding> {
         let path = why.part("path").unwrap_or_default();
         let message = format!("non-root users can change {path}, which controls what root runs");
         let fix = format!("`chown root {path}; chmod go-w {path}`");
-        found.push(HostFinding::warning("", message, fix));
+        found.push(Finding::warning("", message, fix));
     }
     found
 }

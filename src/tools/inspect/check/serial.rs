@@ -1,5 +1,5 @@
 //! This machine's serial ports, and warnings about missing ones.
-use super::local_machine::HostFinding;
+use crate::Finding;
 use latido_config::{Medium, NodeConfig};
 use std::path::Path;
 
@@ -9,7 +9,7 @@ const TERMINALS: &str = "/sys/class/tty";
 const PORTS: [&str; 5] = ["ttyS", "ttyUSB", "ttyACM", "ttyAMA", "ttymxc"];
 
 /// Warns about missing serial ports. They are not errors: an adapter may be plugged in later.
-pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn missing(config: &NodeConfig) -> Vec<Finding> {
     let devices = config.links.iter().filter_map(|link| match &link.medium {
         Medium::Serial { device, .. } => Some(device),
         _ => None,
@@ -28,7 +28,7 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
             true => "no serial ports found: plug in the adapter, or remove the link".to_owned(),
             false => format!("plug it in, or use another port; available: {}", there.join(", ")),
         };
-        Some(HostFinding::warning(&shown, message, fix))
+        Some(Finding::warning(&shown, message, fix))
     };
     devices.filter_map(|device| warning(device)).collect()
 }

@@ -1,11 +1,12 @@
 //! Warnings about slow takeovers and the resources that cause them.
-use super::local_machine::{HostFinding, written};
+use super::local_machine::written;
+use crate::Finding;
 use latido_config::lease::Silencer;
 use latido_config::{NodeConfig, ResourceSpec, Rule, format_duration};
 use std::time::Duration;
 
 /// Warns about groups whose resources make a takeover slow.
-pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
+pub(super) fn slow(config: &NodeConfig) -> Vec<Finding> {
     /// The warning threshold.
     const LONG: Duration = Duration::from_secs(10);
     let mut found = Vec::new();
@@ -35,7 +36,7 @@ pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
         let fix = format!(
             "set the time it really needs: `{{ {key} = \"{name}\", kill_timeout = \"2s\" }}`"
         );
-        found.push(HostFinding::warning(&longest.name, message, fix));
+        found.push(Finding::warning(&longest.name, message, fix));
     }
     found
 }

@@ -1,12 +1,12 @@
 //! The uplink section of `latido check`.
 use super::interfaces::LocalNetwork;
-use super::local_machine::HostFinding;
+use crate::Finding;
 use latido_config::{NodeConfig, Uplink};
 use latido_platform::netlink::{NetlinkSocket, TableRoute};
 use std::net::IpAddr;
 
 /// Warns about uplinks that do not match this machine's network. `node` is this machine's index.
-pub(super) fn check(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Vec<HostFinding> {
+pub(super) fn check(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Vec<Finding> {
     let routes = NetlinkSocket::open().ok().and_then(|mut socket| socket.routes(true).ok());
     let routes = routes.unwrap_or_default();
     let name = config.nodes.get(node);
@@ -19,7 +19,7 @@ pub(super) fn check(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Ve
 }
 
 /// Warns if the default route uses an interface that is neither an uplink nor a VPN.
-fn overridden(uplinks: &[&Uplink], routes: &[TableRoute]) -> Option<HostFinding> {
+fn overridden(uplinks: &[&Uplink], routes: &[TableRoute]) -> Option<Finding> {
     let word = format!("\"{}\"", uplinks.first()?.interface);
     let best = routes.iter().find(|route| route.is_main_default())?;
     let link = NetlinkSocket::open().ok()?.link_by_index(best.index()?).ok()??;
@@ -32,16 +32,16 @@ fn overridden(uplinks: &[&Uplink], routes: &[TableRoute]) -> Option<HostFinding>
          while no uplink works"
     );
     let fix = format!("to use it, add an [[uplink]] with `interface = \"{name}\"`");
-    Some(HostFinding::warning(&word, message, fix))
+    Some(Finding::warning(&word, message, fix))
 }
 
-fn missing(uplink: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Option<HostFinding> {
+fn missing(uplink: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Option<Finding> {
     let interface = &uplink.interface;
     let word = format!("\"{interface}\"");
     let Some(link) = here.find(interface) else {
         let message = format!("uplink {}: interface {interface} does not exist here", uplink.name);
         let fix = "correct the name, or list the nodes with this uplink in `nodes`";
-        return Some(HostFinding::warning(&word, message, fix));
+        return Some(Finding::warning(&word, message, fix));
     };
     let leads = |route: &TableRoute, by: Option<IpAddr>| {
         let is_default = !route.is_ours() && route.to().1 == 0 && route.index() == Some(link.index);
@@ -58,7 +58,7 @@ fn missing(uplink: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Optio
             "uplink {}: gateway unknown, because {interface} has no default route",
             uplink.name
         );
-        return Some(HostFinding::warning(
+        return Some(Finding::warning(
             &word,
             message,
             "add `gateway = \"…\"` with the router's address",
@@ -70,5 +70,5 @@ fn missing(uplink: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Optio
     );
     let fix = "correct `gateway` or `interface`, or give the interface such an address";
     let near = here.neighbour(router, Some(link.index)).is_some();
-    (!near).then(|| HostFinding::warning(&format!("\"{router}\""), message, fix))
+    (!near).then(|| Finding::warning(&format!("\"{router}\""), message, fix))
 }

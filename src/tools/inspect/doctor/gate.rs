@@ -1,5 +1,6 @@
 //! Detection of stale lease gates, which keep blocking addresses after their daemon has exited.
-use super::{Diagnosis, FindingLevel};
+use super::Diagnosis;
+use crate::FindingLevel;
 use latido_node::run_dir::DEFAULT_DIR;
 use latido_platform::gate::{Tag, places};
 use latido_platform::other_daemons;

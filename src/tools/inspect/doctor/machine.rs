@@ -1,5 +1,6 @@
 //! Diagnosis of the machine: watchdog, clock, scheduling, power, sleep.
-use super::{Diagnosis, FindingLevel};
+use super::Diagnosis;
+use crate::FindingLevel;
 use latido_platform::health::HealthSensors;
 use latido_platform::{gate, sched, slew};
 

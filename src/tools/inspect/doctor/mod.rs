@@ -16,47 +16,10 @@ pub use storage::forgotten;
 
 use crate::board::{Profile, detect, read};
 use crate::old_daemons::{OldDaemon, OldProgram, conflict};
+use crate::{Finding, FindingLevel};
 use latido_config::{Medium, NodeConfig};
 use std::fs;
 use std::path::Path;
-
-/// The severity of a finding.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum FindingLevel {
-    /// No problem.
-    Good,
-    /// Informational.
-    Note,
-    /// Works, but puts availability at risk.
-    Warning,
-    /// The checked item does not work.
-    Fault,
-}
-
-impl FindingLevel {
-    /// The level's display name.
-    pub fn word(self) -> &'static str {
-        match self {
-            FindingLevel::Good => "good",
-            FindingLevel::Note => "note",
-            FindingLevel::Warning => "warning",
-            FindingLevel::Fault => "fault",
-        }
-    }
-}
-
-/// The result of one check.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
-    /// The subject of the finding, in one word.
-    pub topic: &'static str,
-    /// The severity.
-    pub level: FindingLevel,
-    /// A description of the finding.
-    pub what: String,
-    /// The suggested fix, or an empty string if no action is needed.
-    pub fix: String,
-}
 
 /// The machine being checked, its configuration, and the findings so far.
 struct Diagnosis<'a> {
@@ -103,7 +66,7 @@ impl Diagnosis<'_> {
         what: impl Into<String>,
         fix: impl Into<String>,
     ) {
-        self.found.push(Finding { topic, level, what: what.into(), fix: fix.into() });
+        self.found.push(Finding::new(level, what.into(), fix.into()).about(topic));
     }
 
     fn good(&mut self, topic: &'static str, what: impl Into<String>) {

@@ -1,5 +1,7 @@
 //! Diagnosis of the network: names, interfaces, and other programs that manage addresses.
-use super::{Diagnosis, FindingLevel};
+use super::Diagnosis;
+use crate::FindingLevel;
+use std::path::Path;
 
 /// Default host names of fresh installations.
 const DEFAULT_NAMES: [&str; 3] = ["raspberrypi", "localhost", "debian"];
@@ -30,6 +32,11 @@ fn name(diagnosis: &mut Diagnosis<'_>) {
     if let Some(config) = diagnosis.config {
         if config.find_node(Some(&name)).is_ok() {
             diagnosis.good("name", format!("this node is {name}"));
+        } else if let (Ok(node), true) = (config.find_node(None), diagnosis.root == Path::new("/"))
+        {
+            let node = &config.nodes[node];
+            diagnosis
+                .good("name", format!("this node is {node}, although its host name is {name}"));
         } else {
             let what = format!("{name} is not a configured node");
             let fix = format!(

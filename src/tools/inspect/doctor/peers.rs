@@ -1,6 +1,6 @@
 //! Diagnosis of the peers' firewalls, by connecting to them from this machine.
-use super::{Finding, FindingLevel};
 use crate::check::LocalNetwork;
+use crate::{Finding, FindingLevel};
 use latido_api::Client;
 use latido_config::{GroupConfig, NodeConfig, ServicePort, Transport};
 use latido_node::run_dir::DEFAULT_DIR;
@@ -36,15 +36,13 @@ pub fn closed_on_peers(config: &NodeConfig) -> Vec<Finding> {
     }
     let closed = |(name, address, port): (&String, IpAddr, ServicePort)| {
         let error = TcpStream::connect_timeout(&(address, port.number).into(), CONNECT).err()?;
-        (error.kind() != ErrorKind::ConnectionRefused).then(|| Finding {
-            topic: "firewall",
-            level: FindingLevel::Warning,
-            what: format!("{port} of {name} cannot be reached from here at {address}: {error}"),
-            fix: format!(
-                "`latido doctor` on {name} prints the command that opens it. If it finds \
-                 nothing, check this machine's outgoing rules"
-            ),
-        })
+        let what = format!("{port} of {name} cannot be reached from here at {address}: {error}");
+        let fix = format!(
+            "`latido doctor` on {name} prints the command that opens it. If it finds nothing, \
+             check this machine's outgoing rules"
+        );
+        let found = Finding::new(FindingLevel::Warning, what, fix).about("firewall");
+        (error.kind() != ErrorKind::ConnectionRefused).then_some(found)
     };
     ports.into_iter().filter_map(closed).take(CLOSED_MAX).collect()
 }

@@ -1,5 +1,6 @@
 //! Diagnosis of serial lines: present, free of consoles and services, and not suspended.
-use super::{Diagnosis, FindingLevel};
+use super::Diagnosis;
+use crate::FindingLevel;
 use crate::board::{Profile, Uart};
 use crate::card::{BootFiles, CMDLINE, CONFIG_TXT, UartNeeds};
 

@@ -1,6 +1,7 @@
 //! Diagnosis of cards and disks: read-only, forgetful, worn, failing.
-use super::{Diagnosis, Finding, FindingLevel};
+use super::Diagnosis;
 use crate::forgotten::LastingFiles;
+use crate::{Finding, FindingLevel};
 use latido_platform::forgetful::FileSystems;
 use std::path::Path;
 
@@ -15,8 +16,8 @@ pub(super) fn check(diagnosis: &mut Diagnosis<'_>) {
 pub fn forgotten(root: &Path, files: LastingFiles) -> Vec<Finding> {
     let files = files.forgotten(root);
     let level = if files.is_a_risk() { FindingLevel::Warning } else { FindingLevel::Note };
-    let warnings = files.warnings().into_iter().map(|(what, fix)| (what.into(), fix.into()));
-    warnings.map(|(what, fix)| Finding { topic: "storage", level, what, fix }).collect()
+    let warnings = files.warnings().into_iter();
+    warnings.map(|(what, fix)| Finding::new(level, what, fix).about("storage")).collect()
 }
 
 /// Checks the mount options of `/`.

@@ -1,4 +1,4 @@
-//! The guards of a configuration change: one list for `latido check`, `latido apply` and a reload.
+//! The guards of a configuration change: one list for `check`, `apply`, a reload and a new node.
 //!
 //! A guard compares the new file with this machine and with what runs on it. What needs ssh is not
 //! here: the files of the other nodes, and the firewall test.
@@ -8,12 +8,13 @@ mod volumes;
 
 pub use cluster::owned_sync_paths;
 
-use crate::check::{DuplicateSearch, HostFinding, local_machine};
+use crate::check::{DuplicateSearch, local_machine};
 use crate::running::RunningNode;
+use crate::{Finding, FindingLevel, board, doctor};
 use latido_api::report::Report;
-use latido_config::{Diagnostic, NodeConfig, Severity, about};
-use latido_messages::Message;
+use latido_config::{Diagnostic, NodeConfig};
 use serde::{Deserialize, Serialize};
+use std::path::Path;
 
 /// The command that consults the guards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,95 +25,43 @@ pub enum GuardOccasion {
     Apply,
     /// The same for a `latido volume` command, which then makes the volumes match the file.
     VolumeCommand,
+    /// The same for `latido node`, which changes the voters.
+    Members,
     /// `latido reload`, SIGHUP and `systemctl reload`.
     Reload,
     /// `latido reload --force`
     ForcedReload,
+    /// A machine becomes a node, by `latido pair`, `adopt` or `node add`.
+    Setup,
+    /// A card's node waits for its network, and asks again and again.
+    FirstBoot,
 }
 
-struct ChangeGuard {
-    find: fn(&ProposedChange<'_>) -> Vec<Objection>,
-    /// The occasions on which it is not consulted. Each needs a reason.
-    except: &'static [GuardOccasion],
-}
+type Guard = fn(&ProposedChange<'_>) -> Vec<Finding>;
 
-/// The guards. The quick ones that protect data come first: a reload stops at the first refusal,
-/// and goes ahead if a later guard hangs.
-const GUARDS: [ChangeGuard; 10] = {
-    use GuardOccasion::{Apply, Check, ForcedReload, Reload, VolumeCommand};
+/// The guards, each with its occasions. The quick ones that protect data come first: a reload stops
+/// at the first refusal, and goes ahead if a later guard hangs.
+const GUARDS: [(Guard, &[GuardOccasion]); 11] = {
+    use GuardOccasion::*;
     [
-        ChangeGuard { find: volumes::guard, except: &[VolumeCommand] },
-        // The engine calls the same function itself.
-        ChangeGuard { find: cluster::membership, except: &[Reload, ForcedReload] },
-        ChangeGuard { find: cluster::synced_groups, except: &[ForcedReload] },
-        ChangeGuard { find: file, except: &[ForcedReload] },
-        ChangeGuard { find: machine, except: &[ForcedReload] },
-        ChangeGuard { find: trial::removed_address, except: &[ForcedReload] },
+        // A new node gets its volumes afterwards.
+        (volumes::guard, &[Check, Apply, Members, Reload, ForcedReload]),
+        // On a reload, the engine calls the same function itself.
+        (cluster::membership, &[Check, Apply, VolumeCommand]),
+        (cluster::synced_groups, &[Check, Apply, VolumeCommand, Members, Reload]),
+        (file, &[Check, Apply, VolumeCommand, Members, Reload, Setup, FirstBoot]),
+        (machine, &[Check, Apply, VolumeCommand, Members, Reload, Setup, FirstBoot]),
+        (trial::removed_address, &[Check, Apply, VolumeCommand, Members, Reload]),
         // It runs the file's checks. `check` does so only with `--now`, and `apply` by its reloads.
-        ChangeGuard { find: trial::outage, except: &[Check, Apply, VolumeCommand, ForcedReload] },
+        (trial::outage, &[Reload]),
         // `apply` would load such a check, restart the service, and roll back.
-        ChangeGuard { find: trial::new_checks, except: &[Check, Reload, ForcedReload] },
-        ChangeGuard { find: advice, except: &[ForcedReload] },
+        (trial::new_checks, &[Apply, VolumeCommand, Members]),
+        (advice, &[Check, Apply, VolumeCommand, Members, Reload, Setup, FirstBoot]),
         // `apply` looks after its reloads, when a new service has created its directories.
-        ChangeGuard { find: cluster::sync_paths, except: &[Apply, VolumeCommand, ForcedReload] },
+        (cluster::sync_paths, &[Check, Reload]),
+        (diagnosis, &[Setup]),
     ]
 };
-
-/// What an objection does to `apply` and to a reload.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ObjectionWeight {
-    /// It is only shown.
-    Warning,
-    /// It stops them, unless they are forced.
-    Problem,
-    /// It always stops them.
-    Refusal,
-}
-
-/// A guard's finding.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Objection {
-    /// What is wrong.
-    pub what: Message,
-    /// How to fix it.
-    pub fix: Message,
-    /// Its effect, if it is new.
-    pub weight: ObjectionWeight,
-    /// Whether the old configuration is free of it. If not, it is no reason to keep that one.
-    pub is_new: bool,
-    /// Whether it makes `latido check` fail.
-    pub is_error: bool,
-    /// The word of the file that it refers to; `None`: the loader has reported it already.
-    word: Option<String>,
-}
-
-impl Objection {
-    /// An objection to the whole file.
-    pub fn new(weight: ObjectionWeight, what: impl Into<Message>, fix: impl Into<Message>) -> Self {
-        let (what, fix, word) = (what.into(), fix.into(), Some(String::new()));
-        Objection { what, fix, weight, is_new: true, is_error: false, word }
-    }
-
-    fn at(self, word: impl Into<String>) -> Objection {
-        Objection { word: Some(word.into()), ..self }
-    }
-
-    fn of_host(weight: ObjectionWeight, found: HostFinding) -> Objection {
-        let is_error = found.severity == Severity::Error;
-        Objection { is_error, ..Objection::new(weight, found.message, found.fix).at(found.word) }
-    }
-
-    /// Whether it stops `apply` or a reload that is not forced.
-    pub fn stops(&self) -> bool {
-        self.is_new && self.weight != ObjectionWeight::Warning
-    }
-
-    /// The same for `latido check`, with its place in the file.
-    pub(crate) fn diagnostic(&self, config: &NodeConfig) -> Option<Diagnostic> {
-        let severity = if self.is_error { Severity::Error } else { Severity::Warning };
-        Some(about(&config.source, self.word.as_ref()?, severity, &self.what, &self.fix))
-    }
-}
 
 /// A valid configuration, as one node reads it.
 #[derive(Clone, Copy)]
@@ -144,12 +93,12 @@ pub struct ProposedChange<'a> {
 
 impl ProposedChange<'_> {
     /// Consults the guards, each when its objections are needed.
-    pub fn objections(&self) -> impl Iterator<Item = Objection> {
-        let guards = GUARDS.iter().filter(|guard| !guard.except.contains(&self.occasion));
-        guards.flat_map(|guard| {
-            let mut found = (guard.find)(self);
+    pub fn objections(&self) -> impl Iterator<Item = Finding> {
+        let guards = GUARDS.iter().filter(|(_, occasions)| occasions.contains(&self.occasion));
+        guards.flat_map(|(guard, _)| {
+            let mut found = guard(self);
             let unchanged = self.old.filter(|_| !found.is_empty());
-            let known = unchanged.map(|new| (guard.find)(&ProposedChange { new, ..*self }));
+            let known = unchanged.map(|new| guard(&ProposedChange { new, ..*self }));
             for one in &mut found {
                 one.is_new = known.iter().flatten().all(|known| *known.what != *one.what);
             }
@@ -207,22 +156,27 @@ impl PeerFacts {
 }
 
 /// What the loader has found, such as a group that no node can serve.
-fn file(change: &ProposedChange<'_>) -> Vec<Objection> {
-    let objection = |found: &Diagnostic| {
-        let weight =
-            if found.stops_group { ObjectionWeight::Problem } else { ObjectionWeight::Warning };
-        Objection { word: None, ..Objection::new(weight, &found.message, &found.fix) }
+fn file(change: &ProposedChange<'_>) -> Vec<Finding> {
+    let finding = |found: &Diagnostic| {
+        let level = if found.stops_group { FindingLevel::Fault } else { FindingLevel::Warning };
+        Finding { place: None, ..Finding::new(level, &found.message, &found.fix) }
     };
-    change.new.diagnostics.iter().map(objection).collect()
+    change.new.diagnostics.iter().map(finding).collect()
 }
 
-/// What this machine lacks, and what would give a resource a second owner.
-fn machine(change: &ProposedChange<'_>) -> Vec<Objection> {
-    let found = local_machine::findings(change.new.config, change.new.node, change.duplicates);
-    found.into_iter().map(|it| Objection::of_host(ObjectionWeight::Problem, it)).collect()
+fn machine(change: &ProposedChange<'_>) -> Vec<Finding> {
+    local_machine::findings(change.new.config, change.new.node, change.duplicates)
 }
 
-fn advice(change: &ProposedChange<'_>) -> Vec<Objection> {
-    let found = local_machine::advice(change.new.config);
-    found.into_iter().map(|it| Objection::of_host(ObjectionWeight::Warning, it)).collect()
+fn advice(change: &ProposedChange<'_>) -> Vec<Finding> {
+    local_machine::machine_advice(change.new.config)
+}
+
+/// The warnings and faults of `latido doctor`.
+fn diagnosis(change: &ProposedChange<'_>) -> Vec<Finding> {
+    let (root, adopting) = (Path::new("/"), matches!(change.duplicates, DuplicateSearch::Adopting));
+    let profile = board::detect(root).1;
+    let mut found = doctor::diagnose(root, profile.as_ref(), Some(change.new.config), adopting);
+    found.retain(|it| it.level >= FindingLevel::Warning);
+    found
 }

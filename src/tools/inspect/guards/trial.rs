@@ -1,7 +1,8 @@
 //! The guard that runs a new configuration's checks once: a typo in a required check would stop its
 //! group on all nodes.
-use super::{Objection, ObjectionWeight, ProposedChange};
+use super::ProposedChange;
 use crate::check::now::{run_checks, run_server_checks, run_tracked};
+use crate::{Finding, FindingLevel};
 use latido_api::Client;
 use latido_api::balance::{RealServerState, VirtualServiceReport};
 use latido_api::health::HealthState;
@@ -11,7 +12,7 @@ use latido_messages::msg;
 use std::net::IpAddr;
 
 /// Why clients would lose their service.
-pub(super) fn outage(change: &ProposedChange<'_>) -> Vec<Objection> {
+pub(super) fn outage(change: &ProposedChange<'_>) -> Vec<Finding> {
     let (Some(old), Some(running)) = (change.old, change.running) else { return Vec::new() };
     let (old, new) = (old.config, change.new.config);
     let servers = || {
@@ -26,7 +27,7 @@ pub(super) fn outage(change: &ProposedChange<'_>) -> Vec<Objection> {
 }
 
 /// The new checks that fail against a group which serves here, and whose resources stay the same.
-pub(super) fn new_checks(change: &ProposedChange<'_>) -> Vec<Objection> {
+pub(super) fn new_checks(change: &ProposedChange<'_>) -> Vec<Finding> {
     let (Some(old), Some(running)) = (change.old, change.running) else { return Vec::new() };
     let (status, mut checks) = (&running.status, Vec::new());
     let serves = |name: &String| {
@@ -50,13 +51,13 @@ pub(super) fn new_checks(change: &ProposedChange<'_>) -> Vec<Objection> {
 }
 
 /// A check that uses an address which the change removes.
-pub(super) fn removed_address(change: &ProposedChange<'_>) -> Vec<Objection> {
+pub(super) fn removed_address(change: &ProposedChange<'_>) -> Vec<Finding> {
     let why = change.old.and_then(|old| check_of_removed_address(old.config, change.new.config));
     Vec::from_iter(why.map(problem))
 }
 
-fn problem(why: impl Into<latido_messages::Message>) -> Objection {
-    Objection::new(ObjectionWeight::Problem, why, msg!(guard_outage_fix))
+fn problem(why: impl Into<latido_messages::Message>) -> Finding {
+    Finding::new(FindingLevel::Fault, why, msg!(guard_outage_fix))
 }
 
 /// A check of a floating address that `new` removes. It passes now, and would then fail everywhere.

@@ -1,11 +1,12 @@
 //! The guard that keeps a configuration and this node's volumes in step. Otherwise a service would
 //! start on an empty directory, or not at all.
-use super::{Objection, ObjectionWeight, ProposedChange};
+use super::ProposedChange;
+use crate::{Finding, FindingLevel};
 use latido_config::NodeConfig;
 use latido_messages::msg;
 use latido_storage::volume::VolumeRecord;
 
-pub(super) fn guard(change: &ProposedChange<'_>) -> Vec<Objection> {
+pub(super) fn guard(change: &ProposedChange<'_>) -> Vec<Finding> {
     // Only root can read the records.
     if !rustix::process::geteuid().is_root() {
         return Vec::new();
@@ -21,20 +22,20 @@ pub(super) fn guard(change: &ProposedChange<'_>) -> Vec<Objection> {
 
 /// The volumes with data that a configuration takes from this node, and those that the node cannot
 /// attach as they are configured.
-fn volume_objections(config: &NodeConfig, node: usize) -> Vec<Objection> {
-    let refusal = |what| Objection::new(ObjectionWeight::Refusal, what, msg!(guard_volume_fix));
+fn volume_objections(config: &NodeConfig, node: usize) -> Vec<Finding> {
+    let refusal = |what| Finding::new(FindingLevel::Refusal, what, msg!(guard_volume_fix));
     let is_dropped = |name: &String| {
         config.volumes_on(node).all(|(volume, _)| volume.name != *name)
             && VolumeRecord::usable(name).is_ok()
     };
     let dropped = VolumeRecord::names().into_iter().filter(is_dropped);
-    let dropped = dropped
-        .map(|name| Objection { is_error: true, ..refusal(msg!(guard_volume_dropped, name)) });
+    let dropped =
+        dropped.map(|name| Finding { is_error: true, ..refusal(msg!(guard_volume_dropped, name)) });
     let unusable = config.volumes_on(node).filter_map(|(volume, _)| {
         let what = msg!(guard_volume, name = volume.name, why = VolumeRecord::objection(volume)?);
         // A file that only awaits `volume create` or `volume grow` has no error.
         let is_error = VolumeRecord::usable(&volume.name).is_ok_and(|it| !it.matches(volume));
-        Some(Objection { is_error, ..refusal(what).at(volume.paths[0].to_string_lossy()) })
+        Some(Finding { is_error, ..refusal(what).at(volume.paths[0].to_string_lossy()) })
     });
     dropped.chain(unusable).collect()
 }

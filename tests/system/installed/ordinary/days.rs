@@ -241,6 +241,11 @@ fn live(seed: u64, days: u64) {
 
 #[test]
 fn ordinary_days_end_with_intact_networks_and_a_served_client() {
+    on_sites(live);
+}
+
+/// Calls `live` with a seed and a number of days, for each site that the environment asks for.
+pub(super) fn on_sites(live: fn(u64, u64)) {
     let number = |name, usual| std::env::var(name).map_or(usual, |it| it.parse().expect(name));
     let (days, first) = (number("LATIDO_DAYS", 3), number("LATIDO_DAYS_SEED", 0));
     std::thread::scope(|scope| {

@@ -1,8 +1,10 @@
 //! The tutorial's pair on the bad days of an ordinary network.
+mod administrator;
 mod days;
 mod firewalls;
 mod health;
 mod managers;
+mod members;
 mod phone;
 mod readiness;
 mod service_files;

@@ -17,13 +17,13 @@ const SHOP: &str = "case $1 in
     esac";
 
 /// A recording of all frames on the LAN's switch.
-struct Capture {
+pub(super) struct Capture {
     tcpdump: Child,
     dir: TempDir,
 }
 
 impl Capture {
-    fn start(site: &Site) -> Capture {
+    pub(super) fn start(site: &Site) -> Capture {
         let dir = TempDir::new();
         let mut command = site.on_switch("tcpdump");
         command.args(["-i", "lan", "-Z", "root", "-U", "-w"]).arg(dir.path("frames"));
@@ -42,6 +42,12 @@ impl Capture {
         let mut command = std::process::Command::new("tcpdump");
         let output = command.args(["-nq", filter, "-r"]).arg(self.dir.path("frames")).output();
         output.expect("tcpdump").stdout.iter().filter(|it| **it == b'\n').count()
+    }
+
+    /// No marker was on the LAN, although DRBD's packets were.
+    pub(super) fn assert_private(&self) {
+        assert!(!self.bytes().windows(7).any(|it| it == b"PRIVATE"), "a marker has crossed");
+        self.assert_only_esp();
     }
 
     fn assert_only_esp(&self) {
@@ -147,8 +153,7 @@ fn no_marker_crosses_the_lan_or_reaches_a_visitor() {
     assert!(seen.contains("[log in to see]") && seen.contains("latido_group_health"), "{seen}");
     assert!(!seen.contains("PRIVATE"), "{seen}");
     seen.split('<').filter(|it| it.contains("[log in")).for_each(|it| println!("hidden: {it}"));
-    assert!(!String::from_utf8_lossy(&capture.bytes()).contains("PRIVATE"));
-    capture.assert_only_esp();
+    capture.assert_private();
 }
 
 #[test]

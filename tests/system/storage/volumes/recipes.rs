@@ -1,4 +1,6 @@
-//! The manual's recipes with volumes, each through a power cut of the owner.
+//! The manual's recipes with volumes, each through a power cut of the owner. What is in
+//! their volumes never crosses the LAN in cleartext.
+use super::encryption::Capture;
 use super::scene::*;
 use crate::storage::pair::Pair;
 use crate::storage::recipe::{Page, RUNS};
@@ -9,8 +11,13 @@ fn group(page: &Page) -> String {
     page.block("## The group").replace("4GiB", "160MiB")
 }
 
-fn create(site: &Site, page: &Page) {
+/// Creates the volume and writes markers to it, with a recording of the switch.
+fn create(site: &Site, page: &Page) -> Capture {
+    let capture = Capture::start(site);
     println!("{}", site.does(0, &page.commands("Create the volume")));
+    let volume = "$(awk '/^.dev.(drbd|latido)/ { print $2; exit }' /proc/mounts | grep /)";
+    site.does(0, &format!("v={volume} && echo PRIVATE-DATA >$v/.PRIVATE-NAME && sync $v"));
+    capture
 }
 
 #[test]
@@ -20,7 +27,7 @@ fn a_container_keeps_its_sqlite_database() {
     site.both(&page.commands("## On both nodes"));
     site.both(include_str!("docker.sh"));
     set_resources(&site, &group(&page));
-    create(&site, &page);
+    let capture = create(&site, &page);
     let add = |site: &Site, row: &str| {
         let get = "busybox wget -qO- 192.168.0.20";
         site.does(THIRD, &format!("until {get}/alive; do sleep 1; done; {get}/cgi-bin/add?{row}"))
@@ -32,6 +39,7 @@ fn a_container_keeps_its_sqlite_database() {
     add(&site, "two");
     site.cut_power(1);
     assert!(add(&site, "three").ends_with("one,two,three"));
+    capture.assert_private();
 }
 
 #[test]
@@ -40,7 +48,7 @@ fn dns_knows_the_leases_that_the_dead_node_gave() {
     let mut site = pair(&Kit { third: true, ..without_witness() });
     site.does(0, &page.commands("## On one node"));
     set_resources(&site, &group(&page));
-    create(&site, &page);
+    let capture = create(&site, &page);
     let lease = |site: &Site| {
         let client = "busybox udhcpc -f -q -i eth0 -s /bin/true -x hostname:printer 2>&1";
         site.does(THIRD, &format!("{client} | sed -n 's/.*lease of \\([0-9.]*\\) .*/\\1/p'"))
@@ -51,6 +59,7 @@ fn dns_knows_the_leases_that_the_dead_node_gave() {
     site.logged(1, 0, RUNS);
     assert!(site.does(THIRD, &page.commands("## Test it")).ends_with(&address));
     assert_eq!(lease(&site), address);
+    capture.assert_private();
 }
 
 #[test]
@@ -65,7 +74,7 @@ fn postgresql_keeps_a_committed_row() {
     });
     site.both(&page.commands("## On both nodes"));
     site.does(0, "cat /group >>/etc/latido/latido.toml");
-    create(&site, &page);
+    let capture = create(&site, &page);
     site.does(0, &page.commands("## Test it"));
     site.does(THIRD, &page.commands("write a row:"));
     // On the standby, the server's PID happens to be that of the process that checks it.
@@ -75,6 +84,7 @@ fn postgresql_keeps_a_committed_row() {
     site.cut_power(0);
     site.logged(1, 0, &format!("db{RUNS}"));
     assert!(site.does(THIRD, &page.commands("read the row:")).contains("coffee"));
+    capture.assert_private();
 }
 
 #[test]
@@ -96,7 +106,7 @@ fn no_queued_mail_is_lost() {
     site.does(0, "postconf defer_transports=virtual");
     let group = page.block("## Configure the group").replace("4GiB", "160MiB");
     set_resources(&site, &group.replace(r#"{ laptop = "enp0s25", pi = "eth0" }"#, "'eth0'"));
-    create(&site, &page);
+    let capture = create(&site, &page);
     until_state(&site, 1, "in-sync");
     let send = "set -e; for n in $(seq 20); do echo \"Subject: mail $n\" |
         curl -fsS --retry 9 --retry-all-errors --crlf -T - --mail-rcpt info@example.org \\
@@ -109,4 +119,5 @@ fn no_queued_mail_is_lost() {
     site.does(1, &format!("until [ $({subjects}) = 20 ]; do postqueue -f; sleep 2; done"));
     let read = "curl -fsSk -u info:change-me 'imaps://192.168.0.20/INBOX;UID=20'";
     assert!(site.does(THIRD, read).contains("Subject: mail"));
+    capture.assert_private();
 }

@@ -10,7 +10,8 @@ mod rules;
 #[cfg(test)]
 mod tests;
 
-use super::{Diagnosis, FindingLevel};
+use super::Diagnosis;
+use crate::FindingLevel;
 use latido_config::{Link, Medium, NodeConfig, PAGE_PORT, SYNC_PORT, ServicePort};
 use latido_storage::volume::VolumeRecord;
 use rules::{FirewallTable, Packet, PacketCast};
