@@ -49,6 +49,10 @@ pub(super) struct DrillArgs {
     /// check.
     #[arg(long)]
     force: bool,
+    /// Let the standby run this MASTER program or promotable agent; can be repeated. On a terminal,
+    /// the drill asks.
+    #[arg(long, value_name = "PROGRAM")]
+    allow: Vec<String>,
     /// Skip all steps but the moves, whatever other problems the pair has.
     #[arg(long, conflicts_with_all = ["yes_really", "hands"])]
     moves_only: bool,

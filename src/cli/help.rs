@@ -14,11 +14,10 @@ const PAGES: &[(&str, &str)] = pages! {
     "drills" "explain" "fencing" "fleet" "from-heartbeat" "from-keepalived" "from-ldirectord"
     "from-mon" "from-pacemaker" "gate" "hardware" "hardware-tests" "health" "history" "hooks"
     "how-it-works" "keys" "link-test" "links" "mail" "metrics" "mon" "nfs" "nodes" "notifications"
-    "page"
-    "performance" "pi-hole" "placement" "postgresql" "proof" "protocol" "questions" "raspberry-pi"
-    "recipes" "replace-node" "rules" "samba" "service-files" "services" "setup" "sync" "tracking"
-    "troubleshooting" "tuning" "tutorial" "tutorial.es" "uninstall" "upgrade" "uplink"
-    "vaultwarden" "volumes" "web-uploads" "witness" "witness-board"
+    "page" "performance" "pi-hole" "placement" "postgresql" "proof" "protocol" "questions"
+    "raspberry-pi" "recipes" "replace-node" "rules" "samba" "service-files" "services" "setup"
+    "sync" "tracking" "troubleshooting" "tuning" "tutorial" "tutorial.es" "uninstall" "upgrade"
+    "uplink" "vaultwarden" "volumes" "web-uploads" "witness" "witness-board"
 };
 
 const AFTER: &str = "\

@@ -184,7 +184,7 @@ track = [
 ]
 notify = [
   { on = "fault", exec = ["/bin/role"], user = "a", group = "b", timeout = "5s", nodes = ["a"] },
-  { exec = ["/bin/role"], type = "GROUP", name = "G", priority = 7 },
+  { exec = ["/bin/role"], type = "GROUP", name = "G", priority = 7, required = false },
 ]
 resources = [
   { drbd = "r0", monitor_timeout = "30s" },
@@ -250,6 +250,7 @@ ignore = ["/etc/pihole/*.db"]
 days = ["saturday", "sunday"]
 time = "04:05"
 groups = ["ip"]
+allow = ["/bin/role"]
 [page]
 listen = ["0.0.0.0:7694", "[::1]:80"]
 login = true

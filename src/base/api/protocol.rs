@@ -35,6 +35,9 @@ pub struct ControlRequest {
     /// rollback, for which no guard is consulted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sure: bool,
+    /// For `drill`: the promotions that it may run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub allow: Vec<String>,
     /// For `try-key`: the number of the key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<u8>,
@@ -96,6 +99,7 @@ impl ControlRequest {
             groups: Vec::new(),
             node: None,
             sure: false,
+            allow: Vec::new(),
             key: None,
             name: None,
             state: None,

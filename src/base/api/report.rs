@@ -343,6 +343,9 @@ pub struct GroupReport {
     /// For each node in `prefer`: whether it has been tried.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trials: Vec<NodeTrial>,
+    /// The `MASTER` programs and promotable agents, which a drill runs only with consent.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub promotions: Vec<String>,
     /// The ports that must answer after a move.
     #[serde(skip_serializing_if = "PortsReport::is_empty")]
     pub ports: PortsReport,

@@ -53,6 +53,12 @@ impl GroupReport {
         self.trials.iter().filter(is_standby)
     }
 
+    /// What a drill of this group may do for good, if anything.
+    pub fn drill_caution(&self) -> Option<Message> {
+        let (group, programs) = (&self.name, &self.promotions);
+        (!programs.is_empty()).then(|| msg!(drill_caution, group, programs = programs.clone()))
+    }
+
     /// A line for each standby that could take the group over, and says whether it has been tried.
     pub fn trial_lines(&self) -> impl Iterator<Item = Message> {
         let able = self.standby_trials().filter(|trial| {
@@ -60,7 +66,9 @@ impl GroupReport {
             trial.drill_failure.is_none() && rank.is_some_and(|rank| rank.fault().is_none())
         });
         let line = |it: &NodeTrial| {
-            msg!(trial_status, node = it.node, tried = it.tried, group = self.name)
+            let line = msg!(trial_status, node = it.node, tried = it.tried, group = self.name);
+            let caution = self.drill_caution().filter(|_| !it.tried);
+            caution.map_or(line.clone(), |caution| Message::join([line, caution], ". "))
         };
         let drill = self.health.drill.iter().map(|node| msg!(trial_in_progress, node));
         drill.chain(able.filter(|_| self.health.drill.is_none()).map(line))

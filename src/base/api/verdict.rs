@@ -98,16 +98,22 @@ pub fn next_owner<'a>(groups: impl Iterator<Item = &'a GroupReport>) -> Option<M
     let pair = |group: &'a GroupReport| {
         let node = group.owner.as_ref()?;
         let peer = group.candidates.iter().find(|it| *it != node)?;
-        Some((node, peer, group.is_tried_on(peer)))
+        Some((node, peer, group.is_tried_on(peer), group))
     };
     let serving = groups.filter(|group| group.health.state == HealthState::Serving);
     let pairs: Vec<_> = serving.map(pair).collect::<Option<_>>()?;
-    let (node, peer, _) = *pairs.first()?;
-    Some(match (pairs.iter().all(|it| it.2), pairs.iter().all(|it| (it.0, it.1) == (node, peer))) {
-        (true, true) => msg!(page_second_ready, node, peer),
-        (true, false) => msg!(page_any_ready),
-        (false, true) => msg!(page_second_untried, node, peer),
-        (false, false) => msg!(page_any_untried),
+    let (node, peer, ..) = *pairs.first()?;
+    let verdict =
+        match (pairs.iter().all(|it| it.2), pairs.iter().all(|it| (it.0, it.1) == (node, peer))) {
+            (true, true) => msg!(page_second_ready, node, peer),
+            (true, false) => msg!(page_any_ready),
+            (false, true) => msg!(page_second_untried, node, peer),
+            (false, false) => msg!(page_any_untried),
+        };
+    let caution = pairs.iter().filter(|it| !it.2).find_map(|it| it.3.drill_caution());
+    Some(match caution {
+        Some(caution) => msg!(page_drill_caution, verdict, caution),
+        None => verdict,
     })
 }
 

@@ -14,6 +14,8 @@ pub struct DrillSchedule {
     pub minute: u16,
     /// The groups. None means all.
     pub groups: Vec<String>,
+    /// The promotions that a drill may run.
+    pub allow: Vec<String>,
 }
 
 impl DrillSchedule {
@@ -22,9 +24,10 @@ impl DrillSchedule {
         minute == self.minute && (self.days.is_empty() || self.days.contains(&day))
     }
 
-    /// Whether the group is tried.
-    pub fn includes(&self, group: &str) -> bool {
-        self.groups.is_empty() || self.groups.iter().any(|name| name == group)
+    /// Whether a group with these promotions is tried. One that is named is, if only to be refused.
+    pub fn includes(&self, group: &str, promotions: &[String]) -> bool {
+        self.groups.is_empty() && promotions.iter().all(|it| self.allow.contains(it))
+            || self.groups.iter().any(|name| name == group)
     }
 
     pub(super) fn table(&self) -> String {
@@ -32,6 +35,7 @@ impl DrillSchedule {
         entry("time", format!("{:02}:{:02}", self.minute / 60, self.minute % 60))
             .list("days", &days)
             .list("groups", &self.groups)
+            .list("allow", &self.allow)
             .under("[drill]")
     }
 }

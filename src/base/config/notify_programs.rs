@@ -1,7 +1,8 @@
 //! A group's `notify`: keepalived-style programs that run when this node's role changes.
 use super::write::{TomlEntries, entry};
-use super::{GroupConfig, NodeConfig};
+use super::{GroupConfig, NodeConfig, ResourceSpec};
 use latido_core::tracking::GroupRole;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// A notify program.
@@ -17,6 +18,8 @@ pub struct NotifyProgram {
     pub group: Option<String>,
     /// The time after which the program is killed.
     pub timeout: Duration,
+    /// Whether its failure for MASTER makes a group without checks fail.
+    pub required: bool,
     /// The nodes that run the program. Empty means all nodes.
     pub(super) nodes: Vec<String>,
     /// Overrides for the arguments that are appended in keepalived's style.
@@ -49,10 +52,25 @@ impl NotifyProgram {
             .optional("user", self.user.as_ref())
             .optional("group", self.group.as_ref())
             .changed("timeout", self.timeout, Self::TIMEOUT)
+            .changed("required", self.required, true)
             .list("nodes", &self.nodes)
             .optional("type", self.kind.as_ref())
             .optional("name", self.name.as_ref())
             .optional("priority", self.priority)
+    }
+}
+
+impl GroupConfig {
+    /// What a node runs when it becomes the owner, and may not be able to undo: the paths of the
+    /// notify programs for MASTER, and the names of promotable agents. A drill needs consent to each.
+    pub fn promotions(&self) -> Vec<String> {
+        let called = self.notify.iter().filter(|it| it.on.is_none_or(|on| on == GroupRole::Master));
+        let agents = self.resources.iter().filter_map(|resource| match &resource.kind {
+            ResourceSpec::Ocf(ocf) if ocf.promotable => Some(ocf.title()),
+            _ => None,
+        });
+        let programs = called.filter_map(|it| it.command.first().cloned());
+        BTreeSet::from_iter(programs.chain(agents)).into_iter().collect()
     }
 }
 

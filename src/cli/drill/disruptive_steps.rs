@@ -5,6 +5,8 @@ use crate::cli::fence::switch_off;
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, ControlRequest, Order};
 use latido_config::ResourceSpec;
+use latido_messages::{Language, Message, msg};
+use latido_platform::terminal;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 use std::io::Write as _;
 use std::net::IpAddr;
@@ -25,8 +27,9 @@ pub(super) fn switchover(drill: &Drill, report: &Report) -> DrillOutcome {
     };
     let (mut details, mut fixes) = (Vec::new(), Vec::new());
     for group in report.groups.iter().filter(is_chosen) {
+        let allow = consent(drill, group);
         let listener = listen(drill, group);
-        let result = there_and_back(drill, group);
+        let result = there_and_back(drill, group, allow);
         let silence = listener.map(OutageMeter::end).filter(|_| result.is_ok());
         details.push(result.unwrap_or_else(|(why, fix)| {
             fixes.push(fix);
@@ -41,11 +44,28 @@ pub(super) fn switchover(drill: &Drill, report: &Report) -> DrillOutcome {
     }
 }
 
+/// The promotions that may run: those that the command names, or that a person agrees to.
+fn consent(drill: &Drill, group: &GroupReport) -> Vec<String> {
+    let is_open = group.promotions.iter().any(|it| !drill.args.allow.contains(it));
+    let caution = group.drill_caution().filter(|_| is_open && !drill.args.json);
+    let question = caution.map(|it| msg!(drill_promotes_question, caution = it));
+    let agrees = |it: Message| terminal::agrees(&it.render(Language::of_locale()));
+    match terminal::is_interactive() && question.is_some_and(agrees) {
+        true => group.promotions.clone(),
+        false => drill.args.allow.clone(),
+    }
+}
+
 /// The error is the reason and the fix. If this process ends, the daemon returns the group at once.
-fn there_and_back(drill: &Drill, group: &GroupReport) -> Result<String, (String, String)> {
+fn there_and_back(
+    drill: &Drill,
+    group: &GroupReport,
+    allow: Vec<String>,
+) -> Result<String, (String, String)> {
     let request = ControlRequest {
         groups: vec![group.name.clone()],
         sure: drill.args.force,
+        allow,
         follow: true,
         for_ms: Some(u64::from(drill.args.wait) * 1000),
         ..ControlRequest::of(Order::Drill)

@@ -112,3 +112,14 @@ fn failures_are_shown_and_a_group_may_have_only_notify_programs() {
     scene.start("pi");
     expect_calls(&scene, "pi", &["GROUP C BACKUP 100"]);
 }
+
+#[test]
+fn the_exit_code_of_a_program_that_is_not_required_moves_nothing() {
+    let scene = pair(r#"notify = { on = "master", exec = ["/bin/false"], required = false }"#);
+    scene.start_and_settle();
+    scene.logged("pi", 0, &["/bin/false for MASTER: exit code 1"]);
+    until_status_shows(&scene, "pi", "A drill of web runs /bin/false on the standby", true);
+    scene.latido_ok("pi", &["drill", "--moves-only", "--allow", "/bin/false"]);
+    scene.settled("web", "pi");
+    scene.latido_ok("pi", &["status", "--check"]);
+}

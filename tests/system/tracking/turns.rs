@@ -19,7 +19,9 @@ fn a_standby_gets_its_turn_and_is_then_not_judged_by_the_check() {
     until_status_shows(&scene, "laptop", "serving for", true);
 
     // A drill may try pi, which then knows that only an owner passes.
-    scene.latido_ok("laptop", &["drill", "--moves-only"]);
+    let (code, said) = scene.latido("laptop", &["drill", "--moves-only", "--force"]);
+    assert!(code == 1 && said.contains("add `--allow /bin/sh`"), "{said}");
+    scene.latido_ok("laptop", &["drill", "--moves-only", "--allow", "/bin/sh"]);
     scene.wait("pi's program", || scene.node("pi").dir().join("broken").exists().then_some(()));
     scene.latido_ok("laptop", &["switchover"]);
     let has_ended = || scene.node("laptop").dir().join("broken").exists();

@@ -37,5 +37,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Dri
         report.error(time.at, format!("`{}` is not a time of day", time.value), EXAMPLE);
         return None;
     };
-    Some(DrillSchedule { days, minute, groups: groups.into_iter().map(|it| it.value).collect() })
+    let allow = table.strings("allow", report).unwrap_or_default();
+    let [groups, allow] = [groups, allow].map(|all| all.into_iter().map(|it| it.value).collect());
+    Some(DrillSchedule { days, minute, groups, allow })
 }

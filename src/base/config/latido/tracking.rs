@@ -12,8 +12,8 @@ use toml::de::DeValue;
 
 /// The keys that a tracked check accepts in addition to the common check keys.
 pub(super) const TRACK_KEYS: [&str; 4] = ["label", "required", "invert", "nodes"];
-pub(super) const NOTIFY_KEYS: [&str; 9] =
-    ["exec", "on", "user", "group", "timeout", "nodes", "type", "name", "priority"];
+pub(super) const NOTIFY_KEYS: [&str; 10] =
+    ["exec", "on", "user", "group", "timeout", "required", "nodes", "type", "name", "priority"];
 /// Maximum number of tracked checks across all groups. Each uses a thread.
 const TRACKS_MAX: usize = 128;
 
@@ -134,6 +134,7 @@ pub(super) fn notify(
             user,
             group,
             timeout,
+            required: table.boolean("required", report).unwrap_or(true),
             nodes,
             kind,
             name,

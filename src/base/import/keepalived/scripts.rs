@@ -140,6 +140,10 @@ pub(super) fn notify<'a>(
             table.text("user", user);
             table.text("group", user_group);
         }
+        if ["notify", "notify_master"].contains(&keyword) {
+            // keepalived ignores the exit code.
+            table.raw("required", "false");
+        }
         if keyword == "notify" {
             table.text("type", if block.is("vrrp_instance") { "" } else { "GROUP" });
             table.text("name", if block.word(1) == group { "" } else { block.word(1) });

@@ -70,3 +70,9 @@ apply-drill-hint = changed, and untried on the standby: { $groups }. Run `sudo l
     interruptions are acceptable
 apply-drill-begins = drill of { $group }
 apply-drill-failed = all nodes have the new file, but the drill of { $group } has not passed
+drill-caution = A drill of { $group } runs { $programs } on the standby, which may promote it for good
+page-drill-caution = { $verdict } { $caution }.
+drill-promotes = it would run { $program } there, which may do what cannot be undone, such as promoting a replica
+drill-promotes-fix = if that is harmless, add `--allow { $program }`, or list it under `allow` in [drill]
+drill-promotes-question = { $caution }. Run it? [y/N]
+apply-drill-promotes = { $caution }. So it is left out: `sudo latido drill { $group }` asks for your consent

@@ -73,3 +73,9 @@ apply-drill-hint = ha cambiado y no se ha probado en la reserva: { $groups }. Ej
     pueda permitirse dos interrupciones breves
 apply-drill-begins = simulacro de { $group }
 apply-drill-failed = todos los nodos tienen el archivo nuevo, pero el simulacro de { $group } no se ha superado
+drill-caution = Un simulacro de { $group } ejecuta { $programs } en la reserva, lo que puede promoverla para siempre
+page-drill-caution = { $verdict } { $caution }.
+drill-promotes = ejecutaría allí { $program }, que puede hacer algo irreversible, como promover una réplica
+drill-promotes-fix = si es inofensivo, añada `--allow { $program }`, o inclúyalo en `allow` de [drill]
+drill-promotes-question = { $caution }. ¿Ejecutarlo? [s/N]
+apply-drill-promotes = { $caution }. Por eso se omite: `sudo latido drill { $group }` pide su consentimiento

@@ -255,6 +255,7 @@ fn group_report(
         objective: facts.objectives.get(group.index()).copied().flatten(),
         resources: resources::report(group, facts, messages),
         trials,
+        promotions: facts.promotions.get(group.index()).cloned().unwrap_or_default(),
         ports,
         obstacles: messages.add_all(
             facts

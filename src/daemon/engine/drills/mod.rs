@@ -48,6 +48,8 @@ pub(crate) struct DrillRun {
     trips: VecDeque<DrillTrip>,
     limit: Duration,
     is_forced: bool,
+    /// The promotions that it may run.
+    allow: Vec<String>,
     results: Vec<Message>,
     /// The fix for the first trip that has not passed.
     fix: Option<Message>,
@@ -60,6 +62,7 @@ impl DrillRun {
             trips: VecDeque::new(),
             limit: request.for_ms.map_or(DEFAULT_WAIT, Duration::from_millis),
             is_forced: request.sure,
+            allow: request.allow.clone(),
             results: Vec::new(),
             fix: None,
         }
@@ -109,6 +112,13 @@ impl DrillRun {
             if is_wanted && targets.is_empty() {
                 self.results.push(msg!(drill_no_standby, group = group.name));
                 self.fix.get_or_insert(msg!(drill_no_standby_fix));
+            }
+            let unallowed = group.promotions.iter().find(|it| !self.allow.contains(it));
+            if let Some((program, node)) = unallowed.zip(targets.first()).filter(|_| is_wanted) {
+                let why = msg!(drill_promotes, program);
+                self.results.push(msg!(drill_untried, group = group.name, node = *node, why));
+                self.fix.get_or_insert(msg!(drill_promotes_fix, program));
+                continue;
             }
             let trip = |node: &String| DrillTrip::new(index, node, self.limit, self.is_forced);
             self.trips.extend(targets.drain(..).filter(|_| is_wanted).map(trip));

@@ -25,14 +25,14 @@ pub(crate) fn start_if_due(
     let own = status.groups.iter().filter(|group| {
         // A peer whose clock is ahead may have sent its group here already.
         let is_own = group.owner.as_ref() == Some(&status.node) && group.health.drill.is_none();
-        is_own && group.prefer.len() > 1 && schedule.includes(&group.name)
+        is_own && group.prefer.len() > 1 && schedule.includes(&group.name, &group.promotions)
     });
     let groups: Vec<String> = own.map(|group| group.name.clone()).collect();
     if groups.is_empty() {
         return;
     }
-    let by = Some("[drill]".to_owned());
-    let request = ControlRequest { groups, by, ..ControlRequest::of(Order::Drill) };
+    let (by, allow) = (Some("[drill]".to_owned()), schedule.allow.clone());
+    let request = ControlRequest { groups, by, allow, ..ControlRequest::of(Order::Drill) };
     if let Err(error) = engine.send(request) {
         log::warn!("cannot begin the scheduled drill: {error}");
     }

@@ -203,3 +203,17 @@ fn a_drill_that_ends_early_blames_no_node() {
         assert!(pair.why().contains("was not tried"), "{}", pair.why());
     }
 }
+
+#[test]
+fn a_promotion_needs_consent_that_names_it() {
+    for (allow, orders) in [("", ""), ("/bin/a", ""), ("/bin/a /bin/promote", "pi")] {
+        let mut pair = DrilledPair::new();
+        pair.group().promotions = vec!["/bin/a".into(), "/bin/promote".into()];
+        let allow = allow.split_whitespace().map(str::to_owned).collect();
+        let request = ControlRequest { allow, sure: true, ..ControlRequest::of(Order::Drill) };
+        pair.run = DrillRun::new(&request);
+        pair.wait(1);
+        assert_eq!(pair.orders(), orders);
+        assert_eq!(pair.why().contains("would run /bin/"), orders.is_empty(), "{}", pair.why());
+    }
+}

@@ -51,6 +51,8 @@ pub struct Facts {
     pub prefer: Vec<Vec<String>>,
     /// The availability objective of each group, as a fraction.
     pub objectives: Vec<Option<f64>>,
+    /// What a drill of each group needs consent to.
+    pub promotions: Vec<Vec<String>>,
     /// Each group's worst-case takeover time; see [`takeovers`].
     pub takeovers: Vec<std::time::Duration>,
     /// How the engine is scheduled.
@@ -237,6 +239,7 @@ impl Facts {
             basis: Basis::of(config, silencer),
             resources: config.groups.iter().map(resources).collect(),
             prefer: config.groups.iter().map(prefer).collect(),
+            promotions: config.groups.iter().map(|group| group.promotions()).collect(),
             objectives: config.groups.iter().map(|group| group.objective).collect(),
             realtime,
             started,

@@ -32,6 +32,7 @@ pub struct NotifyCall {
     user: Option<String>,
     user_group: Option<String>,
     timeout: Duration,
+    is_required: bool,
 }
 
 impl NotifyCall {
@@ -49,6 +50,7 @@ impl NotifyCall {
                             user: program.user.clone(),
                             user_group: program.group.clone(),
                             timeout: program.timeout,
+                            is_required: program.required,
                         }
                     }));
                 }
@@ -181,7 +183,7 @@ fn follow(group: &str, queue: &RoleQueue, settings: &HookSettings) {
                 if let Err(why) = call.run(settings, &mut readers) {
                     let why = format!("{} for {word}: {why}", Redacted::command(&call.command));
                     warn(group, format_args!("{why}"));
-                    if role == GroupRole::Master {
+                    if role == GroupRole::Master && call.is_required {
                         let _ = std::fs::write(failure_file(runtime, group), why);
                     }
                 }

@@ -35,8 +35,8 @@ pub(super) fn offer(
         is_chosen && group.prefer.len() > 1 && !group.stopped_by_hand
     };
     let status = if args.drill { Some(local.machine.report()?) } else { local.machine.status()? };
-    let groups = status.into_iter().flat_map(|status| status.groups).filter(is_wanted);
-    let groups: Vec<String> = groups.map(|group| group.name).collect();
+    let wanted = Vec::from_iter(status.into_iter().flat_map(|it| it.groups).filter(is_wanted));
+    let groups: Vec<String> = wanted.iter().map(|group| group.name.clone()).collect();
     if groups.is_empty() {
         return Ok(());
     }
@@ -44,11 +44,19 @@ pub(super) fn offer(
     let question = || localized(msg!(apply_drill_question, groups = groups.clone()));
     if !args.drill && !asks.is_some_and(|console| console.agrees(&question())) {
         say(msg!(apply_drill_hint, groups));
+        wanted.iter().filter_map(GroupReport::drill_caution).for_each(say);
         return Ok(());
     }
     let daemon = format!("--runtime-dir={}", local.machine.runtime_dir);
     let wait = args.wait.to_string();
-    for group in &groups {
+    for report @ GroupReport { name: group, promotions, .. } in &wanted {
+        if let Some(caution) = report.drill_caution() {
+            let question = localized(msg!(drill_promotes_question, caution = caution.clone()));
+            if !asks.is_some_and(|console| console.agrees(&question)) {
+                say(msg!(apply_drill_promotes, caution, group));
+                continue;
+            }
+        }
         match super::replication::await_copies(local, group, args.wait) {
             Err(why) if args.drill => return Err(localized(msg!(apply_drill_later, why))),
             Err(why) => {
@@ -58,7 +66,8 @@ pub(super) fn offer(
             Ok(()) => {}
         }
         say(msg!(apply_drill_begins, group));
-        let command = ["latido", "drill", "--moves-only", &daemon, "--wait", &wait, "--", group];
+        let mut command = vec!["latido", "drill", "--moves-only", &daemon, "--wait", &wait];
+        command.extend(promotions.iter().flat_map(|it| ["--allow", it]).chain(["--", group]));
         let limit = args.wait.saturating_mul(MOVES_MAX).saturating_add(60);
         let output = local.machine.test_for(&command, &[], limit)?;
         say(output.text.trim_end().to_owned().into());

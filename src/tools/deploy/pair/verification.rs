@@ -78,7 +78,8 @@ fn test_switchover(plan: &PairPlan<'_>) -> Result<(), String> {
     say(msg!(pair_testing));
     wait_for_service(plan)?;
     for group in local.report()?.groups.iter().filter(|group| !group.stopped_by_hand) {
-        if plan.summaries.iter().all(|summary| group.prefer.contains(&summary.node)) {
+        let is_shared = plan.summaries.iter().all(|summary| group.prefer.contains(&summary.node));
+        if is_shared && group.promotions.is_empty() {
             for verb in ["switchover", "failback"] {
                 let done = local.run(&["latido", verb, &format!("--group={}", group.name)])?;
                 wait_for_service(plan)?;

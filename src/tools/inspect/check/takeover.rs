@@ -61,7 +61,7 @@ mod tests {
         std::fs::write(&file, text).expect("written");
         let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file.clone()));
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
-        let fixes: Vec<String> = slow(&config).into_iter().map(|one| one.fix).collect();
+        let fixes: Vec<String> = slow(&config).into_iter().map(|one| one.fix.into()).collect();
         assert_eq!(fixes.len(), 2, "{fixes:?}");
         assert!(fixes[0].contains("{ service = \"nginx\", kill_timeout"), "{fixes:?}");
         assert!(fixes[1].contains("{ script = \"/srv/Filesystem\", kill_timeout"), "{fixes:?}");
