@@ -10,8 +10,8 @@ const AFTER: &str = "\
 Run it on a node that stays. It edits latido.toml, shows the plan and asks. Like `latido apply`, it
 connects with your ssh, and rolls back if a step fails.
 
-A pair under `assume-dead` gets its third node without an outage. For any other change, all nodes
-are restarted, and clients are without service for a few seconds. See docs/nodes.md.
+The plan says whether all nodes are restarted, which leaves clients without service for a few
+seconds. See docs/nodes.md.
 
 Examples:
   latido node add ana@nas

@@ -86,7 +86,9 @@ fn renaming_ports_changes_only_that_node() {
     let renamed = renamed.expect("valid");
     assert_eq!(ports(&config(&renamed, "pi")), ["eth1", "/dev/\"x", "eth0"]);
     assert_eq!(config(&renamed, "laptop").links, config(&text, "laptop").links);
-    assert!(renamed.contains("}   # the LAN\r\n") && renamed.contains("pi = \"eth1\", LAPTOP"));
+    let is_kept =
+        renamed.contains("}   # the LAN\r\n") && renamed.contains("pi = \"eth1\", LAPTOP");
+    assert!(is_kept, "{renamed:?}");
 }
 
 fn with_nas() -> String {
@@ -100,13 +102,13 @@ fn a_new_node_joins_the_lan_but_no_cable_and_leaves_no_trace() {
     let text = with_nas();
     let [pi, nas] = ["pi", "nas"].map(|node| config(&text, node));
     assert_eq!((ports(&pi), ports(&nas)), (vec!["eth0", "/dev/serial0", "eth1"], vec!["eno1"]));
-    assert_eq!((pi.digest(), &pi.groups[0].prefer), (nas.digest(), &vec![0, 1, 2]));
+    assert_eq!((pi.digest(), &pi.groups[0].prefer), (nas.digest(), &vec![2, 0, 1]));
     assert!(text.contains("}   # the LAN\n") && text.contains("rule = \"majority\""), "{text}");
-    let again = remove_node(&text, &pi, (2, &[])).expect("valid");
+    let again = remove_node(&text, &pi, (1, &[])).expect("valid");
     assert_eq!(config(&again, "laptop").links, config(UNLIKE, "laptop").links);
     assert_eq!(config(&again, "pi").digest(), config(UNLIKE, "pi").digest());
     // The cables go with one of their ends.
-    let without_pi = remove_node(&text, &pi, (0, &[])).expect("valid");
+    let without_pi = remove_node(&text, &pi, (2, &[])).expect("valid");
     assert_eq!(ports(&config(&without_pi, "laptop")), ["enp0s25"]);
 }
 

@@ -79,7 +79,9 @@ pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
     check_nodes(&raw, report);
     check_timing(&raw.timing, report);
     serial::complete_buses(&mut raw);
-    let links = check_links(&raw, report);
+    let mut nodes: Vec<String> = raw.nodes.iter().map(|node| node.value.clone()).collect();
+    nodes.sort();
+    let links = check_links(&raw, &nodes, report);
     let balance = super::balance::validate::complete(&mut raw, report);
     check_groups(&raw, report);
     shared_disks::check(&raw, report);
@@ -89,8 +91,6 @@ pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
     watchdog::check(&raw, report);
     check_wires(&raw, report);
     pins::check(&raw, report);
-    let mut nodes: Vec<String> = raw.nodes.iter().map(|node| node.value.clone()).collect();
-    nodes.sort();
     let fencing = fence::make(&raw, &nodes);
     let groups: Vec<GroupConfig> =
         raw.groups.into_iter().map(|group| make_group(group, &nodes)).collect();
@@ -279,7 +279,7 @@ fn check_wires(raw: &Raw, report: &mut Diagnostics) {
     }
 }
 
-fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
+fn check_links(raw: &Raw, nodes: &[String], report: &mut Diagnostics) -> Vec<Link> {
     let media = &raw.links;
     if media.is_empty() && !raw.links_unread {
         let fix = match raw.source {
@@ -319,12 +319,11 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
         report.warning(media[0].at, message, fix);
     }
     let mut links = name_links(media.iter().map(|link| &link.value));
-    let nodes = Vec::from_iter(raw.nodes.iter().map(|it| it.value.to_ascii_lowercase()));
     for (link, written) in links.iter_mut().zip(media) {
         link.direct = raw.direct.contains(&written.at);
         link.witness = witness_links::witness_of(written.at, raw, report);
         let listed = raw.link_nodes.iter().filter(|(at, _)| *at == written.at).flat_map(|it| &it.1);
-        link.nodes = listed.filter_map(|name| crate::position_of(&nodes, &name.value)).collect();
+        link.nodes = listed.filter_map(|name| crate::position_of(nodes, &name.value)).collect();
         if link.direct {
             direct::check(link, written.at, raw, report);
         }

@@ -25,8 +25,9 @@ pub fn other_voters(old: &NodeConfig, new: &NodeConfig) -> (Message, Message) {
     (msg!(guard_other_voters), msg!(guard_other_voters_fix, in_steps))
 }
 
-/// Whether a pair under `assume-dead` gets a third voter, and its nodes keep their numbers. No other
-/// change of the voters can be reloaded: this one replaces no majority by another.
+/// Whether a pair under `assume-dead` gets a third voter, and its nodes keep their numbers, which
+/// follow the alphabet. No other change of the voters can be reloaded: this one replaces no
+/// majority by another.
 pub fn gains_third_voter(old: &NodeConfig, new: &NodeConfig) -> bool {
     (old.rule, new.rule) == (Rule::AssumeDead, Rule::Majority)
         && new.nodes.starts_with(&old.nodes)

@@ -62,7 +62,7 @@ impl NotifyProgram {
 
 impl GroupConfig {
     /// What a node runs when it becomes the owner, and may not be able to undo: the paths of the
-    /// notify programs for MASTER, and the names of promotable agents. A drill needs consent to each.
+    /// notify programs for MASTER, and the names of promotable agents. Drills need consent to each.
     pub fn promotions(&self) -> Vec<String> {
         let called = self.notify.iter().filter(|it| it.on.is_none_or(|on| on == GroupRole::Master));
         let agents = self.resources.iter().filter_map(|resource| match &resource.kind {

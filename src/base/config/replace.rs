@@ -1,4 +1,5 @@
 //! Atomic file replacement: even after a crash, readers find either the old or the new contents.
+use latido_platform::disk_writes::DiskWrite;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
@@ -21,7 +22,7 @@ pub enum Durability {
 /// # Errors
 /// An I/O error; the file is never partly written.
 pub fn replace_file(path: &Path, bytes: &[u8], mode: u32, outlives: Durability) -> io::Result<()> {
-    let new = with_suffix(path, ".new");
+    let (new, _writing) = (with_suffix(path, ".new"), DiskWrite::begin());
     // Remove a temporary file left by a crash before the rename.
     let _ = fs::remove_file(&new);
     NewFile::create(new, path, bytes, mode)?.replace(outlives)

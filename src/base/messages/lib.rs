@@ -28,7 +28,7 @@ mod tests;
 pub use argument::{Argument, ToArgument};
 pub use language::Language;
 pub use message::{Message, MessageSource};
-pub use printable::{printable, printable_with};
+pub use printable::{printable, printable_with, shell_words};
 pub use reader::Reader;
 pub use render::TextPiece;
 pub use secrets::{HIDDEN, Secrets};

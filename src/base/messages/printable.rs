@@ -10,3 +10,8 @@ pub fn printable(text: &str) -> String {
 pub fn printable_with(text: &str, replacement: &str) -> String {
     text.replace(char::is_control, replacement)
 }
+
+/// The words of an advised command, quoted so that it can be pasted into a shell.
+pub fn shell_words<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
+    shlex::Quoter::new().allow_nul(true).join(words).unwrap_or_default()
+}

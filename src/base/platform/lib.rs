@@ -13,6 +13,7 @@ pub mod closer;
 pub mod confinement;
 pub mod connection_limit;
 pub mod disk_serial;
+pub mod disk_writes;
 pub mod echo;
 pub mod echoes;
 pub mod filter;

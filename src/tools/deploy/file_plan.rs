@@ -3,7 +3,7 @@ use crate::console::{localized, say};
 use crate::remote::{
     AgentSession, CarriedFile, CarriedState, ConfigDraft, PREVIOUS_FILES, RootedPath,
 };
-use latido_messages::{Message, msg};
+use latido_messages::{Message, msg, shell_words};
 use latido_resource::service_files::{ABSENT, FileBaseline, FileRoot, FileScan, FileVerdict};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -94,18 +94,20 @@ impl<'a> FilePlan<'a> {
                 (_, FileChoice::NewMachine) => FileVerdict::ChangedHere,
                 (verdict, FileChoice::Paths(_)) => verdict,
             };
+            let copy = shell_words(["--copy", path]);
             let refusal = match verdict {
                 _ if matches!(choice, FileChoice::Paths(all) if all.iter().any(is_below)) => None,
                 FileVerdict::OfMachine if !is_needed => {
                     own.push(path.clone());
                     continue;
                 }
-                FileVerdict::ChangedThere => Some(msg!(files_changed_there, path, node)),
-                FileVerdict::ChangedOnBoth => Some(msg!(files_changed_on_both, files = path)),
+                FileVerdict::ChangedThere => Some(msg!(files_changed_there, path, node, copy)),
+                FileVerdict::ChangedOnBoth => Some(msg!(files_changed_on_both, files = path, copy)),
                 _ if root.release != their_root.release => {
                     let [here, there] = [&root, &their_root].map(|it| it.release.clone());
                     let (path, source) = (&root.path, &local.name);
-                    Some(msg!(files_other_release, path, source, node, here, there))
+                    let copy = shell_words(["--copy", path]);
+                    Some(msg!(files_other_release, path, source, node, here, there, copy))
                 }
                 _ => None,
             };
@@ -117,7 +119,7 @@ impl<'a> FilePlan<'a> {
             match (machine.service_file(&place), local.service_file(&place)) {
                 (Ok(old), Ok(new)) => {
                     if let Some((kind, account)) = new.file().and_then(|it| lacks(machine, it)) {
-                        self.refused.push(msg!(files_no_owner, path, node, kind, account));
+                        self.refused.push(msg!(files_no_owner, path, node, kind, account, copy));
                         continue;
                     }
                     let (groups, checksum) = (root.groups, here.now);

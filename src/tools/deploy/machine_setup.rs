@@ -1,4 +1,4 @@
-//! What a machine lacks to run Latido, and the steps that supply it. An interrupted run needs no
+//! The files that a machine lacks to run Latido, and their steps. An interrupted run needs no
 //! record, because the next one finds what is still missing.
 use crate::console::localized;
 use crate::executor::Plan;

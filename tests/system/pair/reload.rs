@@ -114,18 +114,20 @@ fn reloads_while_the_disk_hangs_are_no_failover() {
     scene.start_and_settle();
     scene.settled("mail", "laptop");
     let (since, calls) = (Instant::now(), scene.calls().len());
-    scene.run_ok("pi", &["fsfreeze", "--freeze", &state]);
-    let frozen = FrozenDisk(&scene, &state);
-    for round in 0..3 {
-        let before = digest(&scene, "pi");
-        scene.toml(&config("1s").replace("\"50ms\"", &format!("\"{}ms\"", 51 + round)));
-        scene.signal("pi", Signal::HUP);
-        scene.wait("the new file", || {
-            Some(digest(&scene, "pi")).filter(|it| it.is_string() && *it != before)
-        });
+    for round in 0..2 {
+        scene.run_ok("pi", &["fsfreeze", "--freeze", &state]);
+        let (frozen, before) = (FrozenDisk(&scene, &state), digest(&scene, "pi"));
+        for step in 0..2 {
+            let interval = format!("\"{}ms\"", 51 + 2 * round + step);
+            scene.toml(&config("1s").replace("\"50ms\"", &interval));
+            scene.signal("pi", Signal::HUP);
+            undisturbed(&scene, since, calls);
+        }
+        drop(frozen);
+        let is_new = |it: &Value| it.is_string() && *it != before;
+        scene.wait("a new file", || Some(digest(&scene, "pi")).filter(is_new));
     }
     undisturbed(&scene, since, calls);
-    drop(frozen);
 }
 
 #[test]

@@ -263,6 +263,7 @@ impl JournalWriter {
     }
 
     fn write(&mut self) {
+        let _writing = latido_platform::disk_writes::DiskWrite::begin();
         let waiting = self.journal.0.lock().waiting.clone();
         let (groups, others): (Vec<Record>, Vec<Record>) =
             waiting.iter().cloned().partition(Record::is_of_group);

@@ -27,21 +27,26 @@ type LocalVisitor<'v> = dyn FnMut(&str, &mut Item, &[String]) + 'v;
 
 impl ConfigText {
     fn edit(text: &str, change: impl FnOnce(&mut ConfigText)) -> Result<String, String> {
-        let plain = characters::plain(text, Syntax::Toml).text;
+        let plain = characters::plain(&text.replace("\r\n", "\n"), Syntax::Toml).text;
         let document = plain.trim_start().parse().map_err(|error| format!("{error}"))?;
         let mut file = ConfigText { document, is_crlf: text.contains("\r\n") };
         change(&mut file);
         let text = file.document.to_string();
-        Ok(if file.is_crlf { text.replace("\r\n", "\n").replace('\n', "\r\n") } else { text })
+        Ok(if file.is_crlf { text.replace('\n', "\r\n") } else { text })
     }
 
     fn tables(&mut self, key: &str) -> Vec<&mut dyn TableLike> {
         self.document.get_mut(key).map(tables_in).unwrap_or_default()
     }
 
+    /// The nodes, in the file's order.
+    fn nodes(&mut self) -> Vec<String> {
+        self.tables("cluster").pop().and_then(|it| names(it, "nodes")).unwrap_or_default()
+    }
+
     fn each_local(&mut self, visit: &mut LocalVisitor<'_>) {
-        let nodes = self.tables("cluster").pop().and_then(|it| names(it, "nodes"));
-        walk("", self.document.as_table_mut(), &nodes.unwrap_or_default(), visit);
+        let nodes = self.nodes();
+        walk("", self.document.as_table_mut(), &nodes, visit);
     }
 
     fn set_rule(&mut self, rule: Rule) {
@@ -147,7 +152,8 @@ pub fn add_witness(text: &str, name: &str, link: &str) -> Result<String, String>
 pub fn add_node(text: &str, old: &NodeConfig, new: &NewNode<'_>) -> Result<String, String> {
     let (model, lan) = new.model;
     ConfigText::edit(text, |file| {
-        let old_nodes = || Item::Value(old.nodes.iter().collect());
+        let listed = file.nodes();
+        let old_nodes = || Item::Value(listed.iter().collect());
         let is_open = |link: &&crate::Link| {
             let lists_cards =
                 matches!(&link.medium, Medium::Ethernet { peers, .. } if !peers.is_empty());

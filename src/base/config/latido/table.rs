@@ -33,6 +33,7 @@ pub(super) const KEYS: [(&str, &[&str]); 27] = [
             "vlan",
             "ethertype",
             "direct",
+            "nodes",
             "witness",
             "baud",
             "flow",

@@ -144,7 +144,6 @@ pair-address-in-use = --address is in use on this machine: choose an unused one
 pair-started = { $node }: started { $unit }
 pair-no-link = no link to the other node works
 pair-checks-passed = { $node }: `latido check` and `latido doctor` passed
-pair-not-heard = no heartbeats arrive from { $node }{"\u000A"}{ $problems }
 pair-sync-ready = File replication is set up; `latido sync status` shows progress.
 pair-testing = Testing a switchover
 pair-running = { $one } and { $other } are running
@@ -236,3 +235,4 @@ node-removed = { $name } is removed. { $reached ->
         [true] It keeps its files and the cluster's key
        *[other] It was not reached: if it returns, run `latido uninstall` on it. It has the cluster's key
     }: `latido key --help` shows how to change that
+node-port-closed = { $node }: { $port } is closed, so the heartbeats of { $sender } would not arrive{"\u000A    "}fix: { $fix }

@@ -2,22 +2,22 @@
 
 files-changed-on-one = { $node } has changed { $files }, and a takeover would not keep that: run `latido apply` on
     { $node }
-files-changed-on-both = both nodes have changed { $files }: run `latido apply --copy PATH` on the one with the right
+files-changed-on-both = both nodes have changed { $files }: run `latido apply { $copy }` on the one with the right
     version, or add the path to `ignore` in [service_files]
 files-too-many = the services have more than { $limit } files, so { $path } is not compared: add what is not
     configuration to `ignore` in [service_files]
-files-changed-there = { $node } has changed { $path }: run `latido apply` there, or add `--copy PATH` to overwrite it
+files-changed-there = { $node } has changed { $path }: run `latido apply` there, or add `{ $copy }` to overwrite it
 files-other-release = { $path } is not copied, because { $source } has { $here ->
         [none] no package for it
        *[other] { $here }
     } and { $node } has { $there ->
         [none] no package for it
        *[other] { $there }
-    }: install the same release on both, then run `latido apply --copy { $path }` on { $source }
+    }: install the same release on both, then run `latido apply { $copy }` on { $source }
 files-no-owner = { $path } is not copied, because { $node } lacks its owner: run `sudo { $kind ->
         [group] groupadd
        *[passwd] useradd
-    } --system { $account }` there, then `latido apply --copy { $path }`
+    } --system { $account }` there, then `latido apply { $copy }`
 files-by-hand = { $why }: copy it by hand
 files-not-compared = --copy { $path }: that is no file of a service; list it in `add` in [service_files]
 files-old-release = { $node }: its Latido cannot compare services' files: `latido upgrade` gives all nodes the same version

@@ -156,7 +156,6 @@ pair-address-in-use = --address está en uso en esta máquina: elija una direcci
 pair-started = { $node }: { $unit } arrancado
 pair-no-link = no funciona ningún enlace con el otro nodo
 pair-checks-passed = { $node }: `latido check` y `latido doctor` superados
-pair-not-heard = no llegan latidos de { $node }{"\u000A"}{ $problems }
 pair-sync-ready = La replicación de archivos está lista; `latido sync status` muestra su avance.
 pair-testing = Probando un traspaso
 pair-running = { $one } y { $other } están en marcha
@@ -250,3 +249,4 @@ node-removed = Se ha quitado { $name }. { $reached ->
         [true] Conserva sus archivos y la clave del clúster
        *[other] No se pudo contactar: si vuelve, ejecute en él `latido uninstall`. Tiene la clave del clúster
     }: `latido key --help` muestra cómo cambiarla
+node-port-closed = { $node }: { $port } está cerrado, así que no llegarían los latidos de { $sender }{"\u000A    "}solución: { $fix }

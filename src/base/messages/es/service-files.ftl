@@ -2,22 +2,22 @@
 
 files-changed-on-one = { $node } ha cambiado { $files }, y un relevo no lo conservaría: ejecute `latido apply` en
     { $node }
-files-changed-on-both = ambos nodos han cambiado { $files }: ejecute `latido apply --copy PATH` en el que tenga la
+files-changed-on-both = ambos nodos han cambiado { $files }: ejecute `latido apply { $copy }` en el que tenga la
     versión correcta, o añada la ruta a `ignore` en [service_files]
 files-too-many = los servicios tienen más de { $limit } archivos, así que { $path } no se compara: añada lo que no sea
     configuración a `ignore` en [service_files]
-files-changed-there = { $node } ha cambiado { $path }: ejecute allí `latido apply`, o añada `--copy PATH` para sobrescribirlo
+files-changed-there = { $node } ha cambiado { $path }: ejecute allí `latido apply`, o añada `{ $copy }` para sobrescribirlo
 files-other-release = { $path } no se copia, porque { $source } { $here ->
         [none] no tiene su paquete
        *[other] tiene { $here }
     } y { $node } { $there ->
         [none] no tiene su paquete
        *[other] tiene { $there }
-    }: instale la misma versión en ambos, y ejecute `latido apply --copy { $path }` en { $source }
+    }: instale la misma versión en ambos, y ejecute `latido apply { $copy }` en { $source }
 files-no-owner = { $path } no se copia, porque en { $node } no existe su propietario: ejecute allí `sudo { $kind ->
         [group] groupadd
        *[passwd] useradd
-    } --system { $account }`, y luego `latido apply --copy { $path }`
+    } --system { $account }`, y luego `latido apply { $copy }`
 files-by-hand = { $why }: cópielo a mano
 files-not-compared = --copy { $path }: no es un archivo de un servicio; inclúyalo en `add` en [service_files]
 files-old-release = { $node }: su Latido no puede comparar los archivos de los servicios: `latido upgrade` da a todos los

@@ -18,6 +18,7 @@ use latido_api::protocol::{ControlReply, ControlRequest, parse};
 use latido_core::io::Command;
 use latido_messages::msg;
 use latido_node::logging::Logger;
+use latido_platform::disk_writes;
 use latido_platform::process::Wake;
 use latido_platform::threads;
 use latido_platform::user;
@@ -41,6 +42,8 @@ const IDLE: Duration = Duration::from_secs(30);
 const ENGINE: Duration = Duration::from_secs(2);
 /// Time allowed for writing the last events before the engine restarts.
 const NOTED: Duration = Duration::from_secs(5);
+/// How often a reload that waits for a disk logs that.
+const DISK_PATIENCE: Duration = Duration::from_secs(10);
 /// Interval between checks that the socket file exists.
 const SOCKET_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// Keep-alive interval for clients that follow events.
@@ -503,6 +506,9 @@ impl ServerLoop {
             // Flush the events before a restart: the engine exits at once, and would lose them.
             if let Some(journal) = journal.filter(|_| answer.restarts) {
                 journal.finish(NOTED);
+            }
+            while answer.restarts && !disk_writes::pause_within(DISK_PATIENCE) {
+                log::warn!("the reload waits for a disk that does not respond: see `dmesg`");
             }
             let _ = done.send(answer);
             ring(&wakeups.server);

@@ -3,7 +3,7 @@ use crate::state::facts::Facts;
 use crate::state::trials::bulletin::FileBulletin;
 use latido_api::problems::ProblemKind;
 use latido_config::{NodeConfig, StateFile, name_hash};
-use latido_messages::{Message, msg};
+use latido_messages::{Message, msg, shell_words};
 use latido_node::run_dir::AGENT_LOCK;
 use latido_resource::service_files::{
     FILES_MAX, FileBaseline, FileChecksums, FileRoot, FileScan, FileScanner, FileVerdict,
@@ -214,7 +214,10 @@ impl ServiceFileWatch {
             let files = Vec::from_iter(paths.iter().map(|path| (*path).clone()));
             match by {
                 Some(node) => msg!(files_changed_on_one, files, node),
-                None => msg!(files_changed_on_both, files),
+                None => {
+                    let copy = shell_words(paths.iter().flat_map(|path| ["--copy", path]));
+                    msg!(files_changed_on_both, files, copy)
+                }
             }
         });
         (!changed.is_empty()).then(|| Message::join(sentences, "; "))

@@ -2,7 +2,7 @@
 //!
 //! Nodes with different lists of voters do not vote for each other. So all are stopped, and started
 //! with the new list. Only a pair's third node comes with a reload: see `third_voter`.
-use super::rollout::{Rollout, RolloutCommand};
+use super::rollout::{Rollout, RolloutCommand, reject};
 use super::{ApplyOptions, ApplyOutcome, ApplyTarget, preflight, replication};
 use super::{check, connect, open, record, unchanged, unreachable};
 use crate::console::{localized, problem_lines};
@@ -13,6 +13,7 @@ use crate::initial_config::SPLIT_BRAIN;
 use crate::machine_setup::MachineSetup;
 use crate::members::owns_a_group;
 use crate::remote::{AgentSession, ConfigDraft, InspectionOptions, SshTarget, UNDO_SECONDS};
+use crate::remote::{test_heartbeats, test_ports};
 use crate::third_voter;
 use latido_api::report::Report;
 use latido_config::membership::gains_third_voter;
@@ -182,16 +183,22 @@ impl MemberChange<'_> {
         let nodes = vec![(local, self.new.clone()), (machine, draft.clone())];
         let files = FilePlan::new(nodes, FileChoice::NewMachine).map_err(unchanged)?;
         let rollout = Rollout::new(self.targets, &self.new.file, self.args);
-        let stayers = self.targets.iter().map(|it| it.machine);
+        let stayers = Vec::from_iter(self.targets.iter().map(|it| it.machine));
+        // Otherwise this would show only after the restart, and the rollback would be a second one.
+        if let Err(why) = test_heartbeats(machine, &stayers, self.config)
+            && !self.args.force
+        {
+            return Err(reject(&self.targets[0], &why, self.args));
+        }
         // The new node rolls back first.
-        let mut plan = Plan::new(stayers.chain([machine])).carrying(&files);
+        let mut plan = Plan::new(stayers.into_iter().chain([machine])).carrying(&files);
         setup.install(&mut plan);
         plan.run(|| {
             let owned = summary.addresses.clone();
             let how = InspectionOptions { doctor: true, owned, adopting: false };
             match machine.examine(&draft, &how)? > 0 && !self.args.force {
                 true => Err(localized(msg!(deploy_fix_or_force))),
-                false => crate::remote::test_ports(&[local, machine], &draft),
+                false => test_ports(&[local, machine], &draft),
             }
         });
         rollout.prepare(&mut plan);

@@ -1,4 +1,4 @@
-//! What a node's status must show before a plan goes on.
+//! The demands on a node's status that a plan waits for.
 use crate::console::{health_text, localized, problem_lines};
 use crate::remote::{AgentSession, wait_until};
 use latido_api::health::HealthState;

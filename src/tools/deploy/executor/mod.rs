@@ -1,8 +1,8 @@
 //! The plan of a change to some machines, and its executor.
 //!
-//! `pair`, `adopt`, `apply`, `node`, `upgrade` and a first boot each build a [`Plan`]. What is shown
-//! and what is done come from the same steps. A step registers its undo with the machine's agent
-//! before it acts, so a failure, Ctrl-C and a lost connection all take the same way back.
+//! `pair`, `adopt`, `apply`, `node`, `upgrade` and a first boot each build a [`Plan`]. What is
+//! shown and what is done come from the same steps. A step registers its undo with the machine's
+//! agent before it acts, so a failure, Ctrl-C and a lost connection take the same way back.
 mod goal;
 
 pub(crate) use goal::{Demand, Goal, describe, has_failed, is_serving};

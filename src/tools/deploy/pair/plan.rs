@@ -1,4 +1,4 @@
-//! What `latido pair` finds: the difference between what each machine has and what it needs.
+//! The survey of `latido pair`: the difference between what each machine has and what it needs.
 use super::discovery::{self, Newcomer};
 use super::network_managers::CableSettings;
 use super::{PairOptions, install, wiring_advice};

@@ -2,7 +2,7 @@
 use super::{AgentSession, ConfigDraft};
 use crate::console::{localized, say};
 use crate::port_test::{PublicPorts, word};
-use latido_config::{ServicePort, position_of};
+use latido_config::{Medium, NodeConfig, ServicePort, Transport, position_of};
 use latido_messages::msg;
 
 const SECONDS: u32 = 20;
@@ -12,6 +12,47 @@ struct LanEnd<'a> {
     machine: &'a AgentSession,
     interface: String,
     address: String,
+}
+
+impl<'a> LanEnd<'a> {
+    /// The machine's end in the subnet of `address`, if it has one.
+    fn of(machine: &'a AgentSession, address: &str) -> Result<Option<Self>, String> {
+        let mut cards = machine.survey(address)?.interfaces.into_iter();
+        let lan = cards.find(|card| card.lan_prefix.is_some());
+        Ok(lan.and_then(|it| Some(LanEnd { machine, interface: it.name, address: it.address? })))
+    }
+}
+
+/// A port on which one node's packets do not reach another.
+struct ClosedPort {
+    node: String,
+    port: String,
+    sender: String,
+    fix: String,
+}
+
+/// Fails if a firewall in the LAN stops the heartbeats between a new node and one of the others.
+pub(crate) fn test_heartbeats(
+    new: &AgentSession,
+    others: &[&AgentSession],
+    config: &NodeConfig,
+) -> Result<(), String> {
+    let mut shared = config.links.iter().filter(|it| it.nodes.is_empty() && it.witness.is_none());
+    let port = shared.find_map(|link| match link.medium {
+        Medium::Broadcast { port, .. } | Medium::Unicast { port, .. } => Some(port),
+        _ => None,
+    });
+    let Some((number, lan)) = port.zip(config.addresses().next()) else { return Ok(()) };
+    let (ports, lan) =
+        ([ServicePort { transport: Transport::Udp, number }], lan.address.to_string());
+    for other in others {
+        let ends = [LanEnd::of(new, &lan)?, LanEnd::of(other, &lan)?];
+        let closed = closed_in_ring(&Vec::from_iter(ends.into_iter().flatten()), &ports)?;
+        if let Some(ClosedPort { node, port, sender, fix }) = closed.into_iter().next() {
+            return Err(localized(msg!(node_port_closed, node, port, sender, fix)));
+        }
+    }
+    Ok(())
 }
 
 /// Prints a warning for each closed port. The packets go to the nodes' own addresses, so a rule for
@@ -27,15 +68,13 @@ pub(crate) fn test_ports(machines: &[&AgentSession], draft: &ConfigDraft) -> Res
     for PublicPorts { address, nodes, ports } in all {
         let mut ends = Vec::new();
         for machine in machines.iter().filter(|it| position_of(&nodes, &it.name).is_some()) {
-            let mut cards = machine.survey(&address.to_string())?.interfaces.into_iter();
-            let lan = cards.find(|card| card.lan_prefix.is_some());
-            match lan.and_then(|card| Some((card.name, card.address?))) {
-                Some((interface, address)) => ends.push(LanEnd { machine, interface, address }),
+            match LanEnd::of(machine, &address.to_string())? {
+                Some(end) => ends.push(end),
                 None => skipped(machine, &localized(msg!(deploy_no_own_address, address))),
             }
         }
-        if ends.len() > 1 {
-            test_ring(&ends, &ports)?;
+        for ClosedPort { node, port, sender, fix } in closed_in_ring(&ends, &ports)? {
+            say(msg!(deploy_port_closed, node, port, sender, fix));
         }
     }
     Ok(())
@@ -46,7 +85,11 @@ fn skipped(machine: &AgentSession, why: &str) {
 }
 
 /// Tests the ports in a ring: each machine sends to the next one.
-fn test_ring(ends: &[LanEnd<'_>], ports: &[ServicePort]) -> Result<(), String> {
+fn closed_in_ring(ends: &[LanEnd<'_>], ports: &[ServicePort]) -> Result<Vec<ClosedPort>, String> {
+    let mut closed = Vec::new();
+    if ends.len() < 2 {
+        return Ok(closed);
+    }
     let previous = |at: usize| (at + ends.len() - 1) % ends.len();
     let words: Vec<String> = ports.iter().map(|port| word(*port)).collect();
     for (at, end) in ends.iter().enumerate() {
@@ -71,17 +114,16 @@ fn test_ring(ends: &[LanEnd<'_>], ports: &[ServicePort]) -> Result<(), String> {
             // A successful connection counts too: packets for a container are forwarded, not
             // received.
             if !arrived && !sender.text.lines().any(|line| line == format!("connected {word}")) {
-                say(msg!(
-                    deploy_port_closed,
-                    node = end.machine.name,
-                    port = port.to_string(),
-                    sender = ends[previous(at)].machine.name,
-                    fix = opening_command(end.machine, *port, (&end.address, &end.interface))?
-                ));
+                closed.push(ClosedPort {
+                    node: end.machine.name.clone(),
+                    port: port.to_string(),
+                    sender: ends[previous(at)].machine.name.clone(),
+                    fix: opening_command(end.machine, *port, (&end.address, &end.interface))?,
+                });
             }
         }
     }
-    Ok(())
+    Ok(closed)
 }
 
 /// How to open a port that is known to be blocked on a machine.

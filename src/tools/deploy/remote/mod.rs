@@ -20,7 +20,7 @@ mod survey;
 mod transaction;
 
 pub(super) use crate::console::progress;
-pub(super) use firewalls::{opening_command, test_ports};
+pub(super) use firewalls::{opening_command, test_heartbeats, test_ports};
 pub(super) use hosts::KnownHosts;
 pub use hosts::SshTarget;
 pub(super) use inspection::{Concern, ConfigDraft, ConfigSummary, InspectionOptions, LinkEnd};

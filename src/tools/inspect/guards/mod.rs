@@ -37,11 +37,11 @@ pub enum GuardOccasion {
     FirstBoot,
 }
 
-type Guard = fn(&ProposedChange<'_>) -> Vec<Finding>;
+type ChangeGuard = fn(&ProposedChange<'_>) -> Vec<Finding>;
 
 /// The guards, each with its occasions. The quick ones that protect data come first: a reload stops
 /// at the first refusal, and goes ahead if a later guard hangs.
-const GUARDS: [(Guard, &[GuardOccasion]); 11] = {
+const GUARDS: [(ChangeGuard, &[GuardOccasion]); 11] = {
     use GuardOccasion::*;
     [
         // A new node gets its volumes afterwards.

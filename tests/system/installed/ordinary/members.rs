@@ -1,24 +1,32 @@
 //! Nodes that join, leave, and get another host name.
 use super::site::WebSite;
-use crate::installed::lan::{FILE, NAS, PI};
+use crate::installed::lan::{FILE, Model, NAS, PI};
 use crate::installed::machine::Machine;
 use std::time::{Duration, Instant};
 
-fn third_machine(site: &WebSite) -> Machine {
-    let nas = site.lan.install(NAS);
+const DNS: &str = "[[group]]\nname = \"dns\"\nprefer = [\"pi\", \"laptop\"]\n\
+                   resources = [{ address = \"192.168.0.21/24\" }]\n";
+/// At the address of `nas`, with a name that comes after the others.
+const VAULT: Model = Model { name: "vault", ..NAS };
+
+fn third_machine(site: &WebSite, model: Model) -> Machine {
+    let nas = site.lan.install(model);
     nas.does("hostname >/var/www/html/index.html");
     nas
 }
 
 fn term(site: &WebSite) -> serde_json::Value {
-    site.status(0)["groups"][0]["term"].clone()
+    [0, 1].map(|group| site.status(0)["groups"][group]["term"].clone()).into()
 }
 
 #[test]
 fn a_pair_with_cables_gets_a_third_node_without_an_outage_and_loses_it_again() {
     let mut site = WebSite::new();
     site.add_files();
-    let (laptop, nas) = (site.node(0), third_machine(&site));
+    // Each node owns a group, so the first one to reload depends on the new node's vote.
+    site.apply(|file| file.replace("[[sync]]\n", "[[sync]]\ngroup = \"web\"\n") + DNS);
+    site.node(1).until("dns on pi", || site.node(1).has("192.168.0.21"));
+    let (laptop, nas) = (site.node(0), third_machine(&site, VAULT));
     laptop.does("echo '# ours' >/etc/nginx/conf.d/shop.conf");
     laptop.succeeds("latido apply --yes");
     nas.does("mkdir /srv/files");
@@ -40,20 +48,20 @@ fn a_pair_with_cables_gets_a_third_node_without_an_outage_and_loses_it_again() {
     // The owner can only be replaced with the new node's vote.
     let disk = site.lan.cut_power(site.models[0], site.nodes[0].take().expect("it is on"));
     site.until_served_by(1);
-    site.node(1).fails("latido node remove nas --yes", "laptop is not heard");
+    site.node(1).fails("latido node remove vault --yes", "laptop is not heard");
     site.nodes[0] = Some(site.lan.power_on(site.models[0], disk));
     site.until_served_by(0);
     site.until_all_is_well();
 
     let (laptop, since) = (site.node(0), Instant::now());
     nas.does("latido takeover web");
-    nas.fails("latido node remove nas", "cannot remove itself");
-    let said = laptop.succeeds("latido node remove nas --yes");
+    nas.fails("latido node remove vault", "cannot remove itself");
+    let said = laptop.succeeds("latido node remove vault --yes");
     assert!(said.contains("without service") && said.contains("`assume-dead`"), "{said}");
     site.until_served_by(0);
     site.until_all_is_well();
     println!("{said}\ndark for {:?}", site.longest_outage(since));
-    assert!(!laptop.config().contains("nas") && site.node(1).config() == laptop.config());
+    assert!(!laptop.config().contains("vault") && site.node(1).config() == laptop.config());
     nas.does("! systemctl is-active latido && ! systemctl is-enabled latido");
     laptop.fails("latido node remove pi", "needs two nodes");
 }
@@ -61,11 +69,8 @@ fn a_pair_with_cables_gets_a_third_node_without_an_outage_and_loses_it_again() {
 #[test]
 fn apply_adds_a_node_that_the_file_names_and_a_dead_one_is_removed() {
     let site = WebSite::new();
-    let (laptop, pi, nas) = (site.node(0), site.node(1), third_machine(&site));
-    // Each node owns a group.
-    let group = "[[group]]\nname = \"dns\"\nprefer = [\"pi\", \"laptop\"]\n\
-                 resources = [{ address = \"192.168.0.21/24\" }]\n";
-    site.apply(|file| file + group);
+    let (laptop, pi, nas) = (site.node(0), site.node(1), third_machine(&site, NAS));
+    site.apply(|file| file + DNS);
     pi.until("dns on pi", || pi.has("192.168.0.21"));
     let pair = laptop.config();
     laptop.does(&format!(
@@ -80,10 +85,13 @@ fn apply_adds_a_node_that_the_file_names_and_a_dead_one_is_removed() {
     assert!(laptop.config() == pair && pi.config() == pair);
     nas.does("test ! -e /etc/latido; nft flush ruleset");
     site.until_all_is_well();
-
-    laptop.succeeds(&format!("latido apply --yes --file {FILE}.edited"));
-    nas.until_all_is_well();
     assert_eq!([laptop, pi].map(stops), before);
+
+    let since = Instant::now();
+    let said = laptop.succeeds(&format!("latido apply --yes --file {FILE}.edited"));
+    assert!(said.contains("without service"), "{said}");
+    nas.until_all_is_well();
+    println!("{said}\ndark for {:?}", site.longest_outage(since));
 
     drop(site.lan.cut_power(NAS, nas));
     site.until_status(0, 1, "nas");
