@@ -51,6 +51,16 @@ fn a_group_does_not_return_while_a_notify_program_is_stopping_things() {
     scene.node("pi").ask(&serde_json::json!({ "command": "failback" })).expect("an answer");
     until_status_shows(&scene, "laptop", "a notify program is still running on pi", true);
     assert_eq!(scene.holders(crate::world::VIRTUAL), ["laptop"]);
+    std::fs::remove_file(&slow).expect("removed");
+    scene.settled("web", "pi");
+
+    // The same holds for the first call after a boot.
+    scene.cut_power("pi");
+    scene.settled("web", "laptop");
+    std::fs::write(&slow, "").expect("written");
+    scene.boot("pi");
+    until_status_shows(&scene, "laptop", "a notify program is still running on pi", true);
+    assert_eq!(scene.holders(crate::world::VIRTUAL), ["laptop"]);
     std::fs::remove_file(slow).expect("removed");
     scene.settled("web", "pi");
 }

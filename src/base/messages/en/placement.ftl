@@ -26,7 +26,7 @@ placement-reason = { $reason ->
         [maintenance] { $node } is in maintenance
         [warning] { $node } has a hardware, disk or network warning
         [fewer-references] { $node } reaches fewer reference hosts
-        [replacement] { $node } has replaced a dead node, and has not run it yet
+        [replacement] { $node } has replaced a dead node, and has not served it yet
         [not-wished] the last switchover sent it away from { $node }
         [starting] { $node } has just started
         [late] the heartbeat of { $node } is late

@@ -26,7 +26,7 @@ placement-reason = { $reason ->
         [maintenance] { $node } está en mantenimiento
         [warning] { $node } tiene un aviso de hardware, de disco o de red
         [fewer-references] { $node } alcanza menos equipos de referencia
-        [replacement] { $node } sustituye a un nodo caído, y aún no lo ha ejecutado
+        [replacement] { $node } sustituye a un nodo caído, y aún no lo ha servido
         [not-wished] el último traslado manual lo sacó de { $node }
         [starting] { $node } acaba de arrancar
         [late] el latido de { $node } llega con retraso

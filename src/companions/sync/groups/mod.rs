@@ -17,11 +17,13 @@ use super::record::RecordWriter;
 use super::restore::restart_if_interrupted;
 use super::ssh;
 use late_files::LateDelivery;
+use latido_api::placement::rank_of;
 use latido_api::replica::FileTime;
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, CopyReport, SyncSettings};
 use latido_config::{Durability, FileSync, replace_file};
 use latido_core::generation::Relation;
+use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::io::Phase;
 use latido_core::replica::Integrity;
 use latido_messages::{Message, msg};
@@ -390,7 +392,12 @@ impl SyncGroups {
         let heard = report.nodes.iter().filter(|node| node.is_heard()).map(|node| &node.name);
         state.heard = heard.filter(|node| part.others.contains(node)).cloned().collect();
         if let SyncMode::Sends(outbox, _) = &state.work {
-            outbox.set_heard(&state.heard);
+            // Files do not travel over a serial cable. Heartbeats alone could just be filtered.
+            let offline = Handicaps::of(&[Handicap::NoNetwork]);
+            let own = rank_of(group, &report.node).and_then(|it| it.heaviest_of(offline));
+            let is_cut_off =
+                |node: &str| own.is_some() && !report.paths_to(node).iter().any(|it| it.is_up());
+            outbox.set_reachable(|node| state.heard.contains(node) && !is_cut_off(node));
         }
         let (me, owner) = (&report.node, group.owner.as_ref());
         let own = group.copy_on(me);

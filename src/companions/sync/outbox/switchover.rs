@@ -95,10 +95,10 @@ impl SyncOutbox {
         (upto.is_some(), late.map(|(node, _)| state.lack_of(node)).collect())
     }
 
-    /// Notes whose heartbeats arrive.
-    pub(crate) fn set_heard(&self, nodes: &[String]) {
+    /// Notes which peers are worth waiting for.
+    pub(crate) fn set_reachable(&self, is_reachable: impl Fn(&String) -> bool) {
         for (node, peer) in &mut self.lock().peers {
-            peer.is_silent = !nodes.contains(node);
+            peer.is_silent = !is_reachable(node);
         }
     }
 

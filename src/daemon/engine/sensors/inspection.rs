@@ -7,12 +7,11 @@ use crate::state::facts::Facts;
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::problems::ProblemKind;
-use latido_config::{ConfigSource, Durability, NodeConfig, StateFile};
+use latido_config::{ConfigSource, NodeConfig};
 use latido_core::observations::Observation;
 use latido_driver::state::{Observations, Observer};
-use latido_messages::{Message, msg};
+use latido_messages::msg;
 use latido_node::hooks::NotifyCall;
-use latido_node::run_dir::REPLACEMENT_FILE;
 use latido_platform::threads;
 use latido_resource::ResourceStatus;
 use std::path::{Path, PathBuf};
@@ -32,12 +31,9 @@ struct NodeInspection {
     loss: LinkLoss,
     /// `None` for Heartbeat's files, with which `latido apply` does not work.
     service_files: Option<ServiceFileWatch>,
-    replacement: StateFile<String>,
-    /// The groups listed in `REPLACEMENT_FILE`.
-    untried: Vec<String>,
 }
 
-/// Starts the thread. A replacement node is reported as such before its first heartbeat.
+/// Starts the thread.
 ///
 /// # Errors
 /// The thread cannot be started.
@@ -46,11 +42,7 @@ pub(crate) fn start(
     (runtime, state_dir): (&Path, &Path),
     facts: &Facts,
 ) -> std::io::Result<()> {
-    let replacement =
-        StateFile::text(state_dir.join(REPLACEMENT_FILE), 0o644, Durability::PowerCut);
     let mut inspection = NodeInspection {
-        untried: replacement.load().unwrap_or_default().lines().map(str::to_owned).collect(),
-        replacement,
         standby: StandbyInspection::new(config, me),
         on_disk: ConfigOnDisk::new(runtime),
         loss: LinkLoss::default(),
@@ -61,7 +53,6 @@ pub(crate) fn start(
         runtime: runtime.to_owned(),
         facts: facts.clone(),
     };
-    inspection.follow_replacement();
     let run = move || {
         latido_config::node_name::remember_node_name(&inspection.facts.node);
         loop {
@@ -83,7 +74,6 @@ impl NodeInspection {
     }
 
     fn turn(&mut self) {
-        self.follow_replacement();
         self.follow_notify_programs();
         self.check_runtime_space();
         self.on_disk.check(&self.config.source, &self.facts);
@@ -98,24 +88,6 @@ impl NodeInspection {
         }
         if let Some(files) = &mut self.service_files {
             files.turn(&self.config, self.me, &self.facts);
-        }
-    }
-
-    fn follow_replacement(&mut self) {
-        for (index, group) in self.config.groups.iter().enumerate() {
-            if self.runs_here(index) && self.untried.contains(&group.name) {
-                self.untried.retain(|name| *name != group.name);
-                // If this fails, the group again needs a manual failback after the next start.
-                let _ = self.replacement.write(&self.untried.join("\n"));
-            }
-            let matters = group.prefer.last() != Some(&self.me) && group.prefer.contains(&self.me);
-            let holds = matters && self.untried.contains(&group.name);
-            let reasons = holds.then(Message::default).into_iter().collect();
-            self.observations().set(
-                index,
-                (Observation::Replacement, Observer::Resources),
-                reasons,
-            );
         }
     }
 

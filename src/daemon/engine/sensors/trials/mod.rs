@@ -9,6 +9,7 @@ mod listeners;
 mod notify_waits;
 mod port_watch;
 mod records;
+mod replacement;
 
 use crate::state::facts::Facts;
 use crate::state::trials::bulletin;
@@ -26,6 +27,7 @@ use latido_platform::thread::lock;
 use latido_platform::threads;
 use notify_waits::NotifyWaits;
 use records::{TrialRecords, TrialsFile};
+use replacement::ReplacementHold;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -55,6 +57,7 @@ struct TrialThread {
     packages_changed: Option<SystemTime>,
     announced: Vec<BulletinPiece>,
     notify_waits: NotifyWaits,
+    replacement: ReplacementHold,
     last_drill: u64,
 }
 
@@ -86,6 +89,9 @@ pub(crate) fn start(
     }
     drop(known);
     facts.owner_checks.restore(&file.saved().owner_only, facts);
+    // Before the first heartbeat.
+    let mut replacement = ReplacementHold::load(state_dir, me);
+    replacement.follow(&groups, None, facts);
     let mut trials = TrialThread {
         config: config.clone(),
         facts: facts.clone(),
@@ -101,6 +107,7 @@ pub(crate) fn start(
         packages_changed: None,
         announced: Vec::new(),
         notify_waits: NotifyWaits::default(),
+        replacement,
     };
     threads::TRIALS.start(move || trials.run()).map(drop)
 }
@@ -144,10 +151,14 @@ impl TrialThread {
     }
 
     fn turn(&mut self) -> TrialPace {
-        let (released, place) = (self.facts.trials.take_releases(), (&self.config, &*self.runtime));
-        let is_busy = self.notify_waits.turn(released, place, &self.engine);
         // The engine answers only after this thread has started.
         let Some(status) = self.status.take() else { return TrialPace::Arriving };
+        let running = GroupId::all()
+            .zip(&status.groups)
+            .filter(|it| it.1.local == latido_core::io::Phase::Running);
+        let running = running.fold(GroupSet::EMPTY, |set, (id, _)| set.with(id));
+        let (released, place) = (self.facts.trials.take_releases(), (&self.config, &*self.runtime));
+        let is_busy = self.notify_waits.turn((released, running), place, &self.engine);
         let delay = self.read_bulletins(&status);
         let known = self.facts.trials.known().clone();
         let mut pace = if is_busy { TrialPace::Arriving } else { TrialPace::Settled };
@@ -157,10 +168,7 @@ impl TrialThread {
                     pace.max(trial.follow(group, (&known, delay), (&mut self.files, &self.facts)));
             }
         }
-        let running = GroupId::all()
-            .zip(&status.groups)
-            .filter(|it| it.1.local == latido_core::io::Phase::Running);
-        let running = running.fold(GroupSet::EMPTY, |set, (id, _)| set.with(id));
+        self.replacement.follow(&self.groups, Some(&status), &self.facts);
         if self.facts.owner_checks.review(running, &self.facts) {
             pace = pace.max(TrialPace::Waiting);
         }

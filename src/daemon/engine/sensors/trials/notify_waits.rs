@@ -1,5 +1,5 @@
-//! The wait for the notify programs that run when this node has given up a group. Until they have
-//! ended, a planned move does not bring the group back: they would stop what it starts.
+//! The wait for the notify programs that run when this node starts or gives up a group. Until they
+//! have ended, no planned move brings the group here: its start would wait for them.
 use latido_config::NodeConfig;
 use latido_core::group_input::GroupInput;
 use latido_core::id::{GroupId, GroupSet};
@@ -19,9 +19,10 @@ pub(super) struct NotifyWaits(BTreeMap<GroupId, Instant>);
 
 impl NotifyWaits {
     /// Returns whether any group still waits. The event loop has told the core of those `released`.
+    /// A takeover does not wait, so a group may be `running` here already.
     pub(super) fn turn(
         &mut self,
-        released: GroupSet,
+        (released, running): (GroupSet, GroupSet),
         (config, runtime): (&NodeConfig, &Path),
         engine: &Sender<SensorEvent>,
     ) -> bool {
@@ -32,6 +33,7 @@ impl NotifyWaits {
         }
         self.0.retain(|id, until| {
             let is_busy = Instant::now() < *until
+                && (released.contains(*id) || !running.contains(*id))
                 && !NotifyCall::has_stepped_down(runtime, &config.groups[id.index()].name);
             is_busy || !engine.put(SensorEvent::Group(*id, GroupInput::Busy(false)))
         });
