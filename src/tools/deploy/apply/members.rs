@@ -202,13 +202,13 @@ impl MemberChange<'_> {
             }
         });
         rollout.prepare(&mut plan);
-        // Alone with its list of voters, it claims nothing.
-        plan.start(setup.service);
         if gains_third_voter(self.old, self.config) {
+            // Alone with its list of voters, it claims nothing.
+            plan.start(setup.service);
             third_voter::reload(&mut plan, self.services()?, self.config)?;
             plan.note(msg!(node_no_outage));
         } else {
-            self.restart(&mut plan, None)?;
+            self.restart(&mut plan, None, Some(setup.service))?;
         }
         plan.wait(
             machine,
@@ -226,7 +226,7 @@ impl MemberChange<'_> {
         let mut plan = Plan::new(self.targets.iter().map(|it| it.machine).chain(machine));
         let service = machine.map(|it| LatidoService::on(it, false)).transpose()?;
         rollout.prepare(&mut plan);
-        self.restart(&mut plan, service)?;
+        self.restart(&mut plan, service, None)?;
         if let Some(service) = service {
             let (machine, voters) = (service.machine, &voters);
             plan.on(machine, msg!(node_step_disable, unit = service.title())).run(move || {
@@ -248,11 +248,13 @@ impl MemberChange<'_> {
         all.map(|(service, (path, file))| Ok((service?, path, file))).collect()
     }
 
-    /// Plans to stop all nodes, and to start those that stay with the new file.
+    /// Plans to stop all nodes, and to start those that stay with the new file. A `joining`
+    /// node must not run before: its number in the frames may still be that of another node.
     fn restart<'p>(
         &'p self,
         plan: &mut Plan<'p>,
         leaving: Option<LatidoService<'p>>,
+        joining: Option<LatidoService<'p>>,
     ) -> Result<(), String> {
         let nodes = self.services()?;
         let staying = Vec::from_iter(nodes.iter().map(|it| it.0));
@@ -272,6 +274,9 @@ impl MemberChange<'_> {
         });
         for (service, path, file) in &nodes {
             plan.write(service.machine, path, file);
+        }
+        let staying = Vec::from_iter(staying.into_iter().chain(joining));
+        for service in &staying {
             plan.on(service.machine, msg!(pair_step_start, unit = service.title()));
         }
         plan.run(move || {

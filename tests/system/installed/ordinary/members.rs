@@ -90,7 +90,6 @@ fn apply_adds_a_node_that_the_file_names_and_a_dead_one_is_removed() {
     let since = Instant::now();
     let said = laptop.succeeds(&format!("latido apply --yes --file {FILE}.edited"));
     assert!(said.contains("without service"), "{said}");
-    println!("{said}{}", nas.does("sleep 8; latido status; latido status --check || :"));
     nas.until_all_is_well();
     println!("{said}\ndark for {:?}", site.longest_outage(since));
 
