@@ -10,7 +10,7 @@ const AFTER: &str = "\
 Run it on a node that stays. It edits latido.toml, shows the plan and asks. Like `latido apply`, it
 connects with your ssh, and rolls back if a step fails.
 
-The plan says whether all nodes are restarted, which leaves clients without service for a few
+The plan says whether all nodes are restarted, which leaves clients without service for some
 seconds. See docs/nodes.md.
 
 Examples:

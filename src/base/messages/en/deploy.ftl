@@ -228,7 +228,10 @@ node-in-use = Latido is running or enabled there: run `latido uninstall` on it f
 node-step-stop = stop { $unit }
 node-step-disable = disable { $unit }
 node-no-outage = The groups keep running.
-node-outage = All groups are stopped and started again: clients are without service for a few seconds.
+node-outage = All groups are stopped and started again: clients are without service for { $waits ->
+        [true] about ten seconds
+       *[other] a few seconds
+    }.
 node-two-voters = Two voters are left, so the rule becomes `{ $rule }`: see docs/rules.md.
 node-added = { $name } is a node now. To try it: `latido drill`
 node-removed = { $name } is removed. { $reached ->

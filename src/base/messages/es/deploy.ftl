@@ -241,8 +241,10 @@ node-in-use = Latido está en marcha o habilitado allí: ejecute primero `latido
 node-step-stop = detener { $unit }
 node-step-disable = deshabilitar { $unit }
 node-no-outage = Los grupos siguen en marcha.
-node-outage = Todos los grupos se detienen y se inician de nuevo: los clientes quedan sin servicio unos
-    segundos.
+node-outage = Todos los grupos se detienen y se inician de nuevo: los clientes quedan sin servicio { $waits ->
+        [true] unos diez segundos
+       *[other] unos segundos
+    }.
 node-two-voters = Quedan dos votantes, así que la regla pasa a ser `{ $rule }`: vea docs/rules.md.
 node-added = { $name } ya es un nodo. Para probarlo: `latido drill`
 node-removed = Se ha quitado { $name }. { $reached ->

@@ -274,16 +274,15 @@ impl MemberChange<'_> {
         });
         for (service, path, file) in &nodes {
             plan.write(service.machine, path, file);
-        }
-        let staying = Vec::from_iter(staying.into_iter().chain(joining));
-        for service in &staying {
             plan.on(service.machine, msg!(pair_step_start, unit = service.title()));
         }
+        joining.into_iter().for_each(|service| plan.start(service));
         plan.run(move || {
             staying.iter().try_for_each(|it| it.on_rollback(InitAction::Stop))?;
             at_once(&staying, InitAction::Start)
         });
-        plan.note(msg!(node_outage));
+        // Voters with a new list cannot use their saved grants, and wait for them to expire.
+        plan.note(msg!(node_outage, waits = self.config.rule == Rule::Majority));
         Ok(())
     }
 

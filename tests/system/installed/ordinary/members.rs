@@ -94,7 +94,7 @@ fn apply_adds_a_node_that_the_file_names_and_a_dead_one_is_removed() {
     println!("{said}\ndark for {:?}", site.longest_outage(since));
 
     drop(site.lan.cut_power(NAS, nas));
-    site.until_status(0, 1, "nas");
+    site.until_status(0, 1, "nas is dead");
     assert!(laptop.succeeds("latido node remove nas --yes").contains("not reached"));
     site.until_served_by(0);
     site.until_all_is_well();
