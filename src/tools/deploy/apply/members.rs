@@ -44,7 +44,8 @@ pub fn add_node(host: &SshTarget, args: &ApplyOptions) -> Result<ApplyOutcome, S
     let (status, mut draft, config) = own_file(&local).map_err(unchanged)?;
     let machine = open(Some(host), args).map_err(unchanged)?;
     let name = &machine.name;
-    match status.nodes.iter().find(|it| position_of(&[it.name.clone()], name).is_some()) {
+    match status.nodes.iter().find(|it| position_of(std::slice::from_ref(&it.name), name).is_some())
+    {
         Some(node) if node.me || node.is_heard() => return nothing_to_do(msg!(node_present, name)),
         Some(_) => return Err(localized(msg!(node_replace, name, host = host.to_string()))),
         None => {}
@@ -292,7 +293,7 @@ impl MemberChange<'_> {
             let goal = Goal::new([Demand::Heard]).among(self.config.nodes.clone());
             plan.wait(target.machine, goal, self.args.wait);
             let goal = Goal::new([Demand::Heard, Demand::Serving, Demand::Votes]);
-            let goal = target.status.as_ref().map(|before| goal.as_before(before));
+            let goal = target.status.as_ref().map(|before| goal.compared_with(before));
             goal.into_iter().for_each(|goal| plan.wait(target.machine, goal, self.args.wait));
         }
         plan.show();

@@ -83,7 +83,8 @@ impl<'a> Rollout<'a> {
         let checks = Demand::Checked(summary.checks.clone());
         let mut demands = vec![Demand::Unharmed, Demand::Serving, checks, Demand::Heard];
         let wait = |plan: &mut Plan<'a>, target: &'a ApplyTarget<'a>, demands: &[Demand]| {
-            let goal = target.status.as_ref().map(|before| Goal::new(demands).as_before(before));
+            let goal =
+                target.status.as_ref().map(|before| Goal::new(demands).compared_with(before));
             goal.into_iter().for_each(|goal| plan.wait(target.machine, goal, args.wait));
         };
         for target in self.order(by) {
@@ -108,7 +109,7 @@ impl<'a> Rollout<'a> {
         let way_back = |why| {
             let mut why = plan.roll_back(why);
             let before = local.status.as_ref().filter(|_| self.saved.get().is_some());
-            let goal = before.map(|before| Goal::new([Demand::Serving]).as_before(before));
+            let goal = before.map(|before| Goal::new([Demand::Serving]).compared_with(before));
             if let Some(Err(still)) = goal.map(|goal| goal.wait(local.machine, self.args.wait)) {
                 why += &localized(msg!(apply_after_rollback, still));
             }

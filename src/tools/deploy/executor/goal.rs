@@ -46,7 +46,7 @@ impl<'a> Goal<'a> {
         Goal { before: None, machines: None, demands: demands.into() }
     }
 
-    pub(crate) fn as_before(self, status: &'a Report) -> Self {
+    pub(crate) fn compared_with(self, status: &'a Report) -> Self {
         Goal { before: Some(status), ..self }
     }
 

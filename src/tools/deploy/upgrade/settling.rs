@@ -46,7 +46,7 @@ pub(super) fn wait(
             let Some(before) = &member.status else { continue };
             let demands =
                 [Demand::Heard, Demand::Serving, Demand::Votes, Demand::Ready, Demand::Copied];
-            let goal = Goal::new(demands).as_before(before);
+            let goal = Goal::new(demands).compared_with(before);
             if let Some(what) = goal.missing(&member.machine.report()?)? {
                 return Ok(Some(about(member, what)));
             }
