@@ -31,6 +31,13 @@ impl NodeRank {
         among.iter().map(handicap_word).find(|word| self.handicaps.iter().any(|it| it == word))
     }
 
+    /// The handicaps that decide its rank.
+    pub(crate) fn lasting_handicaps(&self) -> Handicaps {
+        let has = |one: &Handicap| self.handicaps.iter().any(|it| it == handicap_word(*one));
+        Handicaps::of(&Vec::from_iter(Handicap::ALL.iter().copied().filter(has)))
+            .without(Handicaps::DELAYS)
+    }
+
     /// Why a failback to this node would be refused. Unlike other orders, a failback is refused by
     /// any bad condition.
     pub(crate) fn failback_objection(&self) -> Option<&str> {

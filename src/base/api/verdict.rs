@@ -97,7 +97,11 @@ pub fn unserved<'a>(
 pub fn next_owner<'a>(groups: impl Iterator<Item = &'a GroupReport>) -> Option<Message> {
     let pair = |group: &'a GroupReport| {
         let node = group.owner.as_ref()?;
-        let peer = group.candidates.iter().find(|it| *it != node)?;
+        let weight = |peer: &&String| {
+            let place = group.prefer.iter().position(|it| it == *peer);
+            (crate::placement::rank_of(group, peer).map(|it| it.lasting_handicaps()), place)
+        };
+        let peer = group.candidates.iter().filter(|it| *it != node).min_by_key(weight)?;
         Some((node, peer, group.is_tried_on(peer), group))
     };
     let serving = groups.filter(|group| group.health.state == HealthState::Serving);

@@ -82,10 +82,12 @@ impl MemoryReader<'_> {
             self.local.restore_standby(true);
         }
         for (id, name) in self.config.group_ids().zip(self.config.names()) {
+            let orders = stored.groups.iter().find(|it| it.0 == name).map(|it| it.1);
             if let Some((_, target)) = stored.targets.iter().find(|it| it.0 == name) {
-                self.placement.restore_wish(id, self.placement.wish(id).max(*target));
+                let target = target.renumbered(self.config, !orders.is_some_and(|it| it.declined));
+                self.placement.restore_wish(id, self.placement.wish(id).max(target));
             }
-            let Some((_, wish)) = stored.groups.iter().find(|it| it.0 == name) else { continue };
+            let Some(wish) = orders else { continue };
             if wish.declined && has_rebooted && self.placement.wish(id) == GroupWish::default() {
                 self.set_target(id, self.first_other_node(id));
             }

@@ -210,9 +210,10 @@ impl PeerTable {
 }
 
 impl PeerPresence<'_> {
-    /// Whether a frame is from another cluster with our name and key, as after copying a
-    /// configuration: neither side lists the other's node. A mistyped name affects only one side.
-    pub(super) fn is_of_a_copy(&self, body: &Body, rest: &[u8]) -> bool {
+    /// Whether a frame is from a machine outside our list that has our name and key. After copying
+    /// a configuration, neither side lists the other's node. A node that was removed while it was
+    /// off still lists us, and also the node that has its number now. A mistyped name does neither.
+    pub(super) fn is_of_an_outsider(&self, sender: NodeId, body: &Body, rest: &[u8]) -> bool {
         if body.voters == self.config.voters_digest || body.flags.witness() {
             return false;
         }
@@ -220,8 +221,8 @@ impl PeerPresence<'_> {
         let (Some(me), Some(tail)) = (ours.get(self.config.me.index()), Tail::behind(rest)) else {
             return false;
         };
-        let knows_us = tail.file.is_some_and(|file| file.nodes.contains(me));
-        !ours.contains(&tail.name) && !knows_us
+        let lists = |name| tail.file.as_ref().is_some_and(|file| file.nodes.contains(name));
+        !ours.contains(&tail.name) && (!lists(me) || ours.get(sender.index()).is_none_or(lists))
     }
 
     /// Whether the latest frame from `node` reported a configuration different from ours.

@@ -88,7 +88,7 @@ impl PeerTable {
         fx: &mut Effects,
     ) -> Result<&'b [u8], DiscardedFrame> {
         match body.read(text) {
-            Ok(rest) if self.presence(cx).is_of_a_copy(body, rest) => {
+            Ok(rest) if self.presence(cx).is_of_an_outsider(header.node, body, rest) => {
                 fx.counters_mut().foreign += 1;
                 self.copy_heard(cx, link, header, fx);
                 Err(DiscardedFrame::Ignored)

@@ -1,4 +1,5 @@
 //! An administrator's order to move a group, and the preference (*wish*) that remains afterwards.
+use crate::config::Config;
 use crate::id::NodeId;
 use crate::io::handicap::Handicaps;
 use crate::time::Instant;
@@ -41,6 +42,17 @@ impl GroupWish {
     pub(super) fn after(self, order: MoveOrder) -> GroupWish {
         let is_needed = order.stays || order.tolerated != Handicaps::NONE;
         self.changed(is_needed.then_some(order.to), order.tolerated)
+    }
+
+    /// A stored wish after nodes may have joined or left, which changes their numbers. Each node
+    /// knows whether it `was_target` itself, and its correction wins over the others' old value.
+    #[must_use]
+    pub(crate) fn renumbered(self, config: &Config, was_target: bool) -> GroupWish {
+        match self.target {
+            Some(_) if was_target => self.changed(Some(config.me), self.tolerated),
+            Some(node) if node == config.me || node.index() >= config.nodes => self.ended(),
+            _ => self,
+        }
     }
 
     #[must_use]

@@ -151,7 +151,12 @@ impl<'a> FilePlan<'a> {
 
     /// The groups whose files are copied.
     pub(crate) fn groups(&self) -> BTreeSet<String> {
-        self.copies.iter().flat_map(|copy| copy.groups.clone()).collect()
+        self.groups_below("/")
+    }
+
+    pub(crate) fn groups_below(&self, directory: &str) -> BTreeSet<String> {
+        let below = self.copies.iter().filter(|copy| copy.place.path.starts_with(directory));
+        below.flat_map(|copy| copy.groups.clone()).collect()
     }
 
     /// Prints each difference. The contents of a file that not everyone may read are left out.

@@ -19,6 +19,7 @@ files-no-owner = { $path } is not copied, because { $node } lacks its owner: run
        *[passwd] useradd
     } --system { $account }` there, then `latido apply { $copy }`
 files-by-hand = { $why }: copy it by hand
+files-test-failed = `{ $command }` fails, so the service could not start with these files. Correct them, or add `--force`: { $said }
 files-not-compared = --copy { $path }: that is no file of a service; list it in `add` in [service_files]
 files-old-release = { $node }: its Latido cannot compare services' files: `latido upgrade` gives all nodes the same version
 files-of-machine = { $node }: these files have always differed, and stay unless you add `--copy PATH`: { $files }{ $more ->

@@ -2,7 +2,7 @@
 
 stranger-copied = another cluster on this network has our name, "{ $ours }", and our key, but different nodes
     (a copied configuration?); its frames are ignored. Give one of them a different name in [cluster] and its
-    own key
+    own key. If it is a node that was removed, run `latido uninstall` there
 stranger-cluster-name = calls its cluster "{ $name }"
 stranger-cluster-hash = has a different cluster name (hash { $theirs }, ours is { $ours })
 stranger-same-voters = { $node } has the right key, but { $theirs }; this node calls it "{ $ours }": set the

@@ -2,7 +2,7 @@
 
 stranger-copied = en esta red hay otro clúster con nuestro nombre, «{ $ours }», y nuestra clave, pero con
     otros nodos (¿un archivo copiado?); sus tramas no se tienen en cuenta. Dé a uno de los dos otro nombre
-    en [cluster] y una clave propia
+    en [cluster] y una clave propia. Si es un nodo que se quitó, ejecute en él `latido uninstall`
 stranger-cluster-name = llama «{ $name }» a su clúster
 stranger-cluster-hash = tiene otro nombre de clúster (hash { $theirs }, el nuestro es { $ours })
 stranger-same-voters = { $node } tiene la clave correcta, pero { $theirs }; este nodo lo llama «{ $ours }»:

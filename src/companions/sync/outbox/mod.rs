@@ -123,7 +123,8 @@ struct WatcherPolls {
 /// One receiver.
 #[derive(Default)]
 struct OutboxPeer {
-    /// Its heartbeats are missing, or this node has no network. Its connection may take much longer to time out.
+    /// Its heartbeats are missing, or this node has no network. Its connection may take much longer
+    /// to time out.
     pub(super) is_silent: bool,
     backlog: Backlog,
     /// The receiver's unanswered request for a cut.

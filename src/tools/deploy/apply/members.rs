@@ -26,9 +26,19 @@ use latido_node::run_dir::STATE_DIR;
 fn own_file(local: &AgentSession) -> Result<(Report, ConfigDraft, NodeConfig), String> {
     let target = ApplyTarget::read(local)?;
     let draft = target.draft(&target.on_disk);
+    refuse_other_lists(&target)?;
     let status = target.status.ok_or_else(|| localized(msg!(node_not_running)))?;
     let config = draft.load()?.0;
     Ok((status, draft, config))
+}
+
+/// Frames name nodes by their place in `nodes`. While the lists differ, the status mixes them up.
+pub(super) fn refuse_other_lists(local: &ApplyTarget<'_>) -> Result<(), String> {
+    let mut nodes = local.status.iter().flat_map(|status| &status.nodes);
+    match nodes.any(|node| node.other_voters && node.is_heard()) {
+        true => Err(localized(msg!(node_lists_differ, path = local.path))),
+        false => Ok(()),
+    }
 }
 
 fn nothing_to_do(text: latido_messages::Message) -> Result<ApplyOutcome, String> {

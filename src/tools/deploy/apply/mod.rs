@@ -6,6 +6,7 @@ mod phases;
 mod preflight;
 mod replication;
 mod rollout;
+mod syntax;
 
 use crate::console::{console, localized, say};
 use crate::executor::{Consent, Plan};
@@ -135,7 +136,9 @@ pub struct ApplyOutcome {
 /// It was refused or has failed; the message says what was changed.
 pub fn run(args: &ApplyOptions) -> Result<ApplyOutcome, String> {
     let local = open(None, args)?;
-    let new = ApplyTarget::read(&local)?.new_file(args)?;
+    let target = ApplyTarget::read(&local)?;
+    members::refuse_other_lists(&target).map_err(unchanged)?;
+    let new = target.new_file(args)?;
     let summary = match local.summarise(&new) {
         Ok(summary) => summary,
         Err(why) => {
@@ -143,7 +146,7 @@ pub fn run(args: &ApplyOptions) -> Result<ApplyOutcome, String> {
             return Err(rollout::reject(&ApplyTarget::read(&local)?, &why, args));
         }
     };
-    if members::is_changed(&ApplyTarget::read(&local)?, &new) {
+    if members::is_changed(&target, &new) {
         return members::change(vec![local], &new, args);
     }
     let (machines, names) =
@@ -168,6 +171,9 @@ pub fn run(args: &ApplyOptions) -> Result<ApplyOutcome, String> {
     preflight::show_changes(&targets, &new.file)?;
     let (rollout, by) = (Rollout::new(&targets, &new.file, args), RolloutCommand::Apply);
     let mut plan = Plan::new(rollout.order(by).iter().map(|it| it.machine)).carrying(&files);
+    if !args.force {
+        plan.run(|| syntax::test_files(&targets, &files));
+    }
     // The guards would miss the files that are yet to be copied.
     let checks_later = is_new && files.supplies_named();
     if checks_later {

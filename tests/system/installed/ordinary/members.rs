@@ -1,6 +1,6 @@
 //! Nodes that join, leave, and get another host name.
 use super::site::WebSite;
-use crate::installed::lan::{FILE, Model, NAS, PI};
+use crate::installed::lan::{ADDRESS, FILE, Model, NAS, PI};
 use crate::installed::machine::Machine;
 use std::time::{Duration, Instant};
 
@@ -93,11 +93,41 @@ fn apply_adds_a_node_that_the_file_names_and_a_dead_one_is_removed() {
     nas.until_all_is_well();
     println!("{said}\ndark for {:?}", site.longest_outage(since));
 
-    drop(site.lan.cut_power(NAS, nas));
+    let disk = site.lan.cut_power(NAS, nas);
     site.until_status(0, 1, "nas is dead");
     assert!(laptop.succeeds("latido node remove nas --yes").contains("not reached"));
     site.until_served_by(0);
     site.until_all_is_well();
+
+    // It returns with the number that pi has now.
+    let nas = site.lan.power_on(NAS, disk);
+    site.until_status(0, 1, "a node that was removed");
+    laptop.does("latido switchover web");
+    site.until_served_by(1);
+    assert!(!laptop.has(ADDRESS) && !nas.has(ADDRESS));
+    let status = laptop.does("latido status") + &pi.does("latido status");
+    assert!(!status.contains("two machines") && !status.contains("lists differ"), "{status}");
+}
+
+#[test]
+fn a_new_node_changes_neither_a_switchover_nor_the_next_owner() {
+    let site = WebSite::new();
+    let (laptop, pi, _nas) = (site.node(0), site.node(1), third_machine(&site, NAS));
+    laptop.does("latido switchover");
+    site.until_served_by(1);
+    let since = Instant::now();
+    laptop.succeeds("latido node add ana@nas --yes");
+    site.until_served_by(1);
+    assert_eq!(site.servers_since(since), ["pi"]);
+    laptop.does("latido failback");
+    site.until_served_by(0);
+    laptop.until("pi is next", || laptop.does("latido status").contains("If laptop fails, pi "));
+
+    // As after a power cut in `latido node`, one node has another list.
+    pi.does(&format!("cp {FILE}.previous {FILE}; systemctl restart latido"));
+    site.until_status(1, 1, "lists differ");
+    pi.fails("latido node add ana@nas --yes", "different lists of nodes");
+    pi.fails("latido apply --yes", "different lists of nodes");
 }
 
 #[test]

@@ -54,6 +54,12 @@ fn an_edit_on_one_node_is_a_problem_until_apply_has_carried_it() {
     assert_eq!(pi.does(listing), laptop.does(listing));
     pi.does("grep A=1 /etc/web.env; systemctl show -p EnvironmentFiles nginx | grep web.env");
 
+    // What no node could start with does not stay on the standby.
+    laptop.write("/etc/nginx/conf.d/typo.conf", "garbage\n");
+    laptop.fails("latido apply --yes", "`nginx -t` fails");
+    pi.does("test ! -e /etc/nginx/conf.d/typo.conf");
+    laptop.does("rm /etc/nginx/conf.d/typo.conf");
+
     // An edit that cannot start on the standby is taken back there, and stays the newer one.
     let good = pi.does(&format!("cat {SHOP}"));
     let bad = "server { listen 192.168.0.2:81; }\n";
