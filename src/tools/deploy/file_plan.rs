@@ -154,6 +154,12 @@ impl<'a> FilePlan<'a> {
         self.groups_below("/")
     }
 
+    /// The groups whose files `node` gets.
+    pub(crate) fn groups_for(&self, node: &str) -> BTreeSet<String> {
+        let there = self.copies.iter().filter(|copy| copy.machine.name == node);
+        there.flat_map(|copy| copy.groups.clone()).collect()
+    }
+
     pub(crate) fn groups_below(&self, directory: &str) -> BTreeSet<String> {
         let below = self.copies.iter().filter(|copy| copy.place.path.starts_with(directory));
         below.flat_map(|copy| copy.groups.clone()).collect()

@@ -20,6 +20,7 @@ files-no-owner = { $path } is not copied, because { $node } lacks its owner: run
     } --system { $account }` there, then `latido apply { $copy }`
 files-by-hand = { $why }: copy it by hand
 files-test-failed = `{ $command }` fails, so the service could not start with these files. Correct them, or add `--force`: { $said }
+files-not-loaded = { $node } runs { $groups } with the old files until you reload the service there, or the group moves, as in a drill
 files-not-compared = --copy { $path }: that is no file of a service; list it in `add` in [service_files]
 files-old-release = { $node }: its Latido cannot compare services' files: `latido upgrade` gives all nodes the same version
 files-of-machine = { $node }: these files have always differed, and stay unless you add `--copy PATH`: { $files }{ $more ->

@@ -20,6 +20,7 @@ files-no-owner = { $path } no se copia, porque en { $node } no existe su propiet
     } --system { $account }`, y luego `latido apply { $copy }`
 files-by-hand = { $why }: cópielo a mano
 files-test-failed = `{ $command }` falla, así que el servicio no arrancaría con estos archivos. Corríjalos, o añada `--force`: { $said }
+files-not-loaded = { $node } ejecuta { $groups } con los archivos anteriores hasta que recargue allí el servicio, o el grupo se mueva, como en un simulacro
 files-not-compared = --copy { $path }: no es un archivo de un servicio; inclúyalo en `add` en [service_files]
 files-old-release = { $node }: su Latido no puede comparar los archivos de los servicios: `latido upgrade` da a todos los
     nodos la misma versión

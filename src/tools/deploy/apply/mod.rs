@@ -109,6 +109,11 @@ impl<'a> ApplyTarget<'a> {
         self.loaded.as_ref().unwrap_or(&self.on_disk)
     }
 
+    fn owns(&self, group: &str) -> bool {
+        let Some(Report { node, groups, .. }) = &self.status else { return false };
+        groups.iter().any(|it| it.name == group && it.owner.as_ref() == Some(node))
+    }
+
     /// Whether this node's last update skipped `other`.
     fn has_skipped(&self, other: &ApplyTarget<'_>) -> Result<bool, String> {
         let list = self.machine.read(SKIPPED)?.unwrap_or_default().text();
@@ -220,6 +225,13 @@ fn complete(
     }
     let running = targets.iter().filter(|it| it.status.is_some()).map(|it| it.machine);
     replication::set_up(&targets[0], running.collect(), new, args)?;
+    for target in targets {
+        let (node, mut groups) = (&target.machine.name, files.groups_for(&target.machine.name));
+        groups.retain(|group| target.owns(group));
+        if !groups.is_empty() {
+            say(msg!(files_not_loaded, node, groups = Vec::from_iter(groups)));
+        }
+    }
     let mut groups = files.groups();
     groups.extend(drill::changed_groups(&targets[0], new));
     drill::offer(&targets[0], &Vec::from_iter(groups), args)

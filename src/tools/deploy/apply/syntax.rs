@@ -18,13 +18,7 @@ const TESTS: [(&str, &str); 5] = [
 pub(super) fn test_files(targets: &[ApplyTarget<'_>], files: &FilePlan<'_>) -> Result<(), String> {
     for (directory, command) in TESTS {
         let groups = files.groups_below(directory);
-        let is_owner = |target: &&ApplyTarget<'_>| {
-            let mut all =
-                target.status.iter().flat_map(|it| it.groups.iter().map(move |g| (it, g)));
-            all.any(|(it, group)| {
-                groups.contains(&group.name) && group.owner.as_ref() == Some(&it.node)
-            })
-        };
+        let is_owner = |target: &&ApplyTarget<'_>| groups.iter().any(|it| target.owns(it));
         let program = command.split(' ').next().unwrap_or_default();
         let line = format!("! command -v {program} >/dev/null || {command}");
         for machine in targets.iter().filter(is_owner).map(|it| it.machine) {

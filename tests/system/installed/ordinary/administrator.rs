@@ -91,6 +91,16 @@ impl Administrator {
         };
         let ran = node.ana(&line);
         assert_eq!(ran.code, Some(0), "{}\n{}", self.story, ran.text);
+        self.reload_if_told(&ran.text);
+    }
+
+    /// After an edit on the standby, `apply` says that the owner has not read the files yet.
+    fn reload_if_told(&self, said: &str) {
+        for (index, name) in ["laptop", "pi"].iter().enumerate() {
+            if said.contains(&format!("{name} runs web with the old files")) {
+                self.site.node(index).does("systemctl try-reload-or-restart nginx");
+            }
+        }
     }
 
     /// Returns what the client gets while the node is off.
@@ -161,6 +171,7 @@ impl Administrator {
             while let Some((line, node)) = next.take() {
                 let ran = self.site.node(node).ana(&line);
                 self.story += &format!(" `{line}`({node})={:?}", ran.code.unwrap_or(-1));
+                self.reload_if_told(&ran.text);
                 pasted.insert((line, node));
                 since = Instant::now();
                 let named = commands(&ran.text).into_iter().filter(|_| ran.code != Some(0));
