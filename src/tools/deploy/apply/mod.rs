@@ -109,9 +109,10 @@ impl<'a> ApplyTarget<'a> {
         self.loaded.as_ref().unwrap_or(&self.on_disk)
     }
 
+    /// Whether it owns the group now: that may have changed since `status` was read.
     fn owns(&self, group: &str) -> bool {
-        let Some(Report { node, groups, .. }) = &self.status else { return false };
-        groups.iter().any(|it| it.name == group && it.owner.as_ref() == Some(node))
+        let Ok(Some(Report { node, groups, .. })) = self.machine.status() else { return false };
+        groups.iter().any(|it| it.name == group && it.owner.as_ref() == Some(&node))
     }
 
     /// Whether this node's last update skipped `other`.
