@@ -117,7 +117,9 @@ fn a_week_of_uploads_beats_a_start_up_note() {
     files.has("laptop", "week/aa", Some("1\n"));
     NODES.iter().for_each(|node| files.has(node, "incoming/started", Some("today")));
     files.calm();
-    assert_eq!(NODES.map(|node| files.conflicts(node)), [[], []]);
+    // The saved copy is marked as reviewed only after the owner has restored it.
+    let is_reviewed = || NODES.iter().all(|node| files.conflicts(node).is_empty()).then_some(());
+    files.scene.wait("no conflict copy to be left", is_reviewed);
 }
 
 #[test]
