@@ -124,16 +124,21 @@ fn start_proxies(scene: &Scene) {
     let temporary = temporary.map(|kind| format!("{kind}_temp_path {{dir}}/nginx.tmp;")).concat();
     let nginx = format!(
         "daemon off; pid {{dir}}/nginx.pid; error_log stderr; events {{}}\n\
-         http {{ access_log off; {temporary}\nserver {{ listen 8080; {} }}\n\
+         http {{ access_log off; {temporary}\n\
+         ssl_certificate {{dir}}/nginx.pem; ssl_certificate_key {{dir}}/nginx.key;\n\
+         server {{ listen 8080 ssl; listen 8083; {} }}\n\
          server {{ listen 8081; {bare} }} }}\n\
-         server {{ listen 8082; {bare} include /etc/nginx/proxy_params; }} }} }}\n",
+         server {{ listen 8082 ssl; {bare} include /etc/nginx/proxy_params; }} }} }}\n",
         from_manual("nginx")
     );
     scene.write("pi", "nginx.conf", &nginx);
     let options = "{\nadmin off\nskip_install_trust\nauto_https disable_redirects\n}\n";
     scene.write("pi", "Caddyfile", &format!("{options}{}", from_manual("caddy")));
     let (pi, dir) = (scene.node("pi"), scene.node("pi").dir().display().to_string());
-    let nginx = format!("exec nginx -e stderr -c {dir}/nginx.conf");
+    let nginx = format!(
+        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pi -keyout {dir}/nginx.key \
+         -out {dir}/nginx.pem && exec nginx -e stderr -c {dir}/nginx.conf"
+    );
     let caddy = format!(
         "HOME={dir} XDG_DATA_HOME={dir} XDG_CONFIG_HOME={dir} exec caddy run --config \
          {dir}/Caddyfile"
@@ -149,8 +154,8 @@ fn the_page_works_behind_nginx_and_caddy_and_their_clients_are_not_local() {
     let scene = pair(&format!("{PAGE}[metrics]\n"));
     add_user(&scene, "ana", "correct horse");
     start_proxies(&scene);
-    let plain = ["8080", "8081", "8082"].map(|port| format!("http://10.77.0.1:{port}"));
-    for page in plain.iter().map(String::as_str).chain(["https://status.lan"]) {
+    let nginx = ["https://10.77.0.1:8080", "http://10.77.0.1:8081", "https://10.77.0.1:8082"];
+    for page in nginx.into_iter().chain(["https://status.lan"]) {
         let ask = |path: &str, more: &[&str]| {
             let address = format!("{page}{path}");
             let usual = ["--insecure", "--resolve", "status.lan:443:10.77.0.1", &address];
@@ -173,16 +178,18 @@ fn the_page_works_behind_nginx_and_caddy_and_their_clients_are_not_local() {
         assert_eq!(ask("/logout", &form).status, 303, "{page}");
         assert_eq!(ask("/", &["--cookie", &session]).status, 303, "{page}");
     }
+    // The manual's lines take no password on a port without TLS.
+    assert_eq!(curl(&scene, &["http://10.77.0.1:8083/login", "--data", LOGIN]).status, 403);
     let local = ["/usr/bin/curl", "-sq", "--noproxy", "*", "http://127.0.0.1:7694/metrics"];
     let (_, metrics) = scene.node("pi").run(local, SOON).expect("it runs");
     assert!(metrics.contains("latido_engine_up 1"), "{metrics}");
 
     // One client's wrong passwords do not lock the proxy's other clients out.
-    let login = format!("{}/login", plain[0]);
-    let wrong = [login.as_str(), "--data", "user=ana&password=guess"];
+    let login = format!("{}/login", nginx[0]);
+    let wrong = ["--insecure", login.as_str(), "--data", "user=ana&password=guess"];
     let paused = |reply: &Reply| reply.status == 429 && !reply.body.contains(" in 1 s.");
     until(&scene, &wrong, "a pause", paused);
-    let right = ["/usr/bin/curl", "-sqi", "--noproxy", "*", &login, "--data", LOGIN];
+    let right = ["/usr/bin/curl", "-sqik", "--noproxy", "*", &login, "--data", LOGIN];
     let (_, reply) = scene.node("laptop").run(right, SOON).expect("it runs");
     assert!(reply.starts_with("HTTP/1.1 303"), "{reply}");
 }
