@@ -98,6 +98,7 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
         ));
         return ExitCode::from(super::FAILED);
     }
+    undo_interrupted_change(args);
     let wanted =
         [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP, signal::CHILD, signal::REPLACE];
     let signals = match Signals::install(&wanted) {
@@ -126,6 +127,24 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
         SdNotify::from_env().ready();
     }
     ExitCode::from(code)
+}
+
+/// Returns to the file that the other nodes have, after a power cut during `apply` or `node`.
+fn undo_interrupted_change(args: &RunArgs) {
+    let Ok(ConfigSource::Latido(path)) = args.source() else { return };
+    let (undone, path) = (latido_deploy::undo_interrupted(&path), path.display());
+    match undone {
+        Ok(None) => {}
+        Ok(Some(kept)) => super::complain(format_args!(
+            "a change to {path} was interrupted, and is rolled back, as on the other nodes. To \
+             repeat it: latido apply --file {}",
+            kept.display()
+        )),
+        Err(error) => super::complain(format_args!(
+            "cannot roll back an interrupted change to {path}: {error}; compare it with the \
+             other nodes' files"
+        )),
+    }
 }
 
 /// The exit code for errors that no restart would fix. The service units set it with

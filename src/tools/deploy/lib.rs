@@ -23,4 +23,4 @@ pub mod volume;
 
 pub use console::{Console, set_console};
 pub use remote::agent::run as run_agent;
-pub use remote::{SshTarget, answer_query};
+pub use remote::{SshTarget, answer_query, undo_interrupted};

@@ -225,8 +225,7 @@ node-one-at-a-time = latido.toml has other changes to the nodes, the witnesses o
 node-needs-all = all nodes that stay must be running, and { $node } is not heard: start it first. If it
     is gone for good, replace it with `latido pair HOST`
 node-lists-differ = the nodes are running with different lists of nodes or witnesses, so `latido status` may
-    mix up their names. Correct { $path } on the node with the wrong list, and restart Latido there. If
-    `latido node` was interrupted on that node: `sudo cp { $path }.previous { $path }`
+    mix up their names. Correct { $path } on the node with the wrong list, and restart Latido there
 node-in-use = Latido is running or enabled there: run `latido uninstall` on it first
 node-step-stop = stop { $unit }
 node-step-disable = disable { $unit }

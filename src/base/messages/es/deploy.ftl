@@ -238,8 +238,7 @@ node-one-at-a-time = latido.toml tiene otros cambios en los nodos, los testigos 
 node-needs-all = todos los nodos que se quedan deben estar en marcha, y no se oye a { $node }: inícielo
     primero. Si ya no existe, sustitúyalo con `latido pair HOST`
 node-lists-differ = los nodos funcionan con listas distintas de nodos o testigos, así que `latido status` puede
-    confundir sus nombres. Corrija { $path } en el nodo con la lista equivocada, y reinicie Latido en él. Si
-    `latido node` se interrumpió en ese nodo: `sudo cp { $path }.previous { $path }`
+    confundir sus nombres. Corrija { $path } en el nodo con la lista equivocada, y reinicie Latido en él
 node-in-use = Latido está en marcha o habilitado allí: ejecute primero `latido uninstall` en esa máquina
 node-step-stop = detener { $unit }
 node-step-disable = deshabilitar { $unit }

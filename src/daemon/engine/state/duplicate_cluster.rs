@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// How long a foreign cluster is reported after its last frame. The core records only a few of its
 /// frames, so this is much longer than the heartbeat interval.
-const FOREIGN_CLUSTER_KEPT: Duration = Duration::from_millis(600_000);
+const FOREIGN_CLUSTER_KEPT: Duration = Duration::from_millis(60_000);
 
 /// The message about another cluster recently seen using our key, and possibly our name.
 pub(crate) fn stranger(snapshot: &Snapshot, facts: &Facts) -> Option<Message> {

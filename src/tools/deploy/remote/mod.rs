@@ -34,6 +34,7 @@ pub(super) use service_files::{CarriedFile, CarriedState, PREVIOUS_FILES, Rooted
 pub(super) use session::{AgentSession, lock_all, wait_until};
 pub(super) use shell::AgentProgram;
 pub(super) use survey::{NetworkPort, Survey, survey};
+pub use transaction::undo_interrupted;
 pub(super) use transaction::{Transaction, UNDO_SECONDS};
 
 /// The running program.

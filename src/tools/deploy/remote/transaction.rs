@@ -12,8 +12,12 @@ pub(crate) const UNDO_SECONDS: u32 = 330;
 enum UndoStep {
     RemoveDirectory(PathBuf),
     RemoveFile(PathBuf),
-    /// Restores a file by renaming its backup, which works even on a full disk.
-    Restore(PathBuf),
+    /// Restores a file by renaming its backup, which works even on a full disk. The backup is
+    /// locked for as long as the transaction lives.
+    Restore {
+        path: PathBuf,
+        _lock: fs::File,
+    },
     Run(Vec<String>),
     /// Puts a service's file back. A backup beside it could be loaded by the service.
     ServiceFile(RootedPath, CarriedState),
@@ -25,7 +29,35 @@ enum UndoStep {
 pub(crate) struct Transaction(Vec<UndoStep>);
 
 fn backup_of(path: &Path) -> PathBuf {
-    path.with_added_extension("latido-backup")
+    path.with_added_extension("latido-undo")
+}
+
+fn sync_directory(path: &Path) -> io::Result<()> {
+    fs::File::open(latido_config::directory(path))?.sync_all()
+}
+
+/// Undoes the change of a file by a transaction that a power cut has ended. The other nodes have
+/// rolled back meanwhile. Returns where the abandoned version is kept, if there was one.
+///
+/// # Errors
+/// The old version cannot be put back.
+pub fn undo_interrupted(path: &Path) -> io::Result<Option<PathBuf>> {
+    let Ok(path) = fs::canonicalize(path) else { return Ok(None) };
+    let Ok(backup) = fs::File::open(backup_of(&path)) else { return Ok(None) };
+    if backup.try_lock().is_err() {
+        return Ok(None);
+    }
+    let (old, new) = (backup.metadata()?, path.metadata()?);
+    // The replacement was the last change to the old inode. A later edit is the administrator's.
+    let is_edited = (new.mtime(), new.mtime_nsec()) > (old.ctime(), old.ctime_nsec());
+    if is_edited || old.ino() == new.ino() {
+        return fs::remove_file(backup_of(&path)).map(|()| None);
+    }
+    let abandoned = path.with_added_extension("interrupted");
+    let _ = fs::remove_file(&abandoned);
+    fs::hard_link(&path, &abandoned)?;
+    fs::rename(backup_of(&path), &path)?;
+    sync_directory(&path).map(|()| Some(abandoned))
 }
 
 impl Transaction {
@@ -50,8 +82,10 @@ impl Transaction {
         };
         // A power cut may have left a stale backup.
         let _ = fs::remove_file(backup_of(path));
+        let lock = fs::File::open(path)?;
+        lock.try_lock_shared()?;
         fs::hard_link(path, backup_of(path))?;
-        self.0.push(UndoStep::Restore(path.into()));
+        self.0.push(UndoStep::Restore { path: path.into(), _lock: lock });
         new.replace(Durability::PowerCut)?;
         std::os::unix::fs::chown(path, Some(old.uid()), Some(old.gid()))
     }
@@ -79,9 +113,9 @@ impl Transaction {
 
     pub(crate) fn commit(&mut self) {
         for step in std::mem::take(&mut self.0) {
-            if let UndoStep::Restore(path) = step {
-                // A leftover backup is harmless.
-                let _ = fs::remove_file(backup_of(&path));
+            if let UndoStep::Restore { path, .. } = &step {
+                // On a disk that fails here, the next start fails to undo it too, and says so.
+                let _ = fs::remove_file(backup_of(path)).and_then(|()| sync_directory(path));
             }
         }
     }
@@ -103,15 +137,14 @@ fn undo(step: &UndoStep) -> Result<(), String> {
     let (path, done) = match step {
         UndoStep::RemoveDirectory(path) => (path, fs::remove_dir(path)),
         UndoStep::RemoveFile(path) => (path, fs::remove_file(path)),
-        UndoStep::Restore(path) => (path, fs::rename(backup_of(path), path)),
+        UndoStep::Restore { path, .. } => (path, fs::rename(backup_of(path), path)),
         UndoStep::ServiceFile(place, old) => return place.replace(old),
         UndoStep::Run(words) => {
             let output = execute(words, &[], UNDO_SECONDS)?;
             return if output.success { Ok(()) } else { Err(output.text) };
         }
     };
-    done.and_then(|()| fs::File::open(latido_config::directory(path))?.sync_all())
-        .map_err(|error| format!("{}: {error}", path.display()))
+    done.and_then(|()| sync_directory(path)).map_err(|error| format!("{}: {error}", path.display()))
 }
 
 #[cfg(test)]
@@ -144,6 +177,26 @@ mod tests {
         changes.on_rollback(vec!["/bin/false".into()]);
         assert!(changes.roll_back().is_err());
         assert_eq!(state(&dir), ("old".into(), 2));
+    }
+
+    #[test]
+    fn a_change_is_undone_once_its_transaction_has_died() {
+        let (dir, changes) = changed();
+        assert_eq!(undo_interrupted(&dir.join("link")).expect("looked"), None);
+        drop(changes);
+        let abandoned = undo_interrupted(&dir.join("link")).expect("undone").expect("kept");
+        assert_eq!(state(&dir).0, "old");
+        assert_eq!(fs::read_to_string(abandoned).expect("read"), "new");
+    }
+
+    #[test]
+    fn an_edit_after_an_interrupted_change_stays() {
+        let (dir, _) = changed();
+        fs::write(dir.join("real"), "edited").expect("written");
+        let later = std::time::SystemTime::now() + std::time::Duration::from_secs(1);
+        fs::File::open(dir.join("real")).and_then(|it| it.set_modified(later)).expect("set");
+        assert_eq!(undo_interrupted(&dir.join("link")).expect("looked"), None);
+        assert_eq!(state(&dir), ("edited".into(), 3));
     }
 
     #[test]

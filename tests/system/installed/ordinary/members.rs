@@ -123,11 +123,37 @@ fn a_new_node_changes_neither_a_switchover_nor_the_next_owner() {
     site.until_served_by(0);
     laptop.until("pi is next", || laptop.does("latido status").contains("If laptop fails, pi "));
 
-    // As after a power cut in `latido node`, one node has another list.
+    // One node gets another list by hand.
     pi.does(&format!("cp {FILE}.previous {FILE}; systemctl restart latido"));
     site.until_status(1, 1, "lists differ");
     pi.fails("latido node add ana@nas --yes", "different lists of nodes");
     pi.fails("latido apply --yes", "different lists of nodes");
+}
+
+#[test]
+fn after_a_power_cut_in_node_add_both_nodes_have_the_old_list() {
+    let mut site = WebSite::new();
+    let (laptop, nas, pair) = (site.node(0), third_machine(&site, NAS), site.node(0).config());
+    laptop.does("systemd-run -q runuser -u ana -- latido node add ana@nas --yes");
+    laptop.until("the new list is written", || laptop.config().contains("nas"));
+    let disk = site.lan.cut_power(site.models[0], site.nodes[0].take().expect("it is on"));
+    let pi = site.node(1);
+    let is_removed = || nas.run("test ! -e /usr/bin/latido").code == Some(0);
+    nas.until_after(Duration::from_secs(20), "nas has rolled back", is_removed);
+    pi.until("pi has rolled back", || pi.config() == pair);
+    pi.until_after(Duration::from_secs(30), "pi serves", || pi.has(ADDRESS));
+    site.until_served_by(1);
+    site.nodes[0] = Some(site.lan.power_on(site.models[0], disk));
+    site.until_served_by(0);
+    // For a minute, pi reports the last frames of nas.
+    let (laptop, pi) = (site.node(0), site.node(1));
+    let is_well = || pi.run("latido status --check").code == Some(0);
+    pi.until_after(Duration::from_secs(60), "well", is_well);
+    site.until_all_is_well();
+    assert_eq!(laptop.config(), pair);
+    laptop.does("journalctl -u latido | grep 'latido apply --file .*interrupted'");
+    laptop.succeeds(&format!("latido apply --yes --file {FILE}.interrupted"));
+    nas.until_all_is_well();
 }
 
 #[test]
