@@ -74,6 +74,9 @@ struct ImageNewArgs {
     /// The nodes have no serial cable
     #[arg(long, conflicts_with = "serial")]
     no_serial: bool,
+    /// Do not schedule a drill at 04:00 for a standby that has booted or changed
+    #[arg(long)]
+    no_drill: bool,
     /// Latido for the nodes, or the directory of a release or build; may be repeated
     #[arg(long, value_name = "FILE")]
     program: Vec<PathBuf>,
@@ -128,6 +131,7 @@ pub(super) fn run(args: ImageArgs) -> ExitCode {
             interfaces: args.interface,
             serial: (!args.no_serial).then_some(args.serial),
             programs: args.program,
+            no_drill: args.no_drill,
         }),
     };
     conclude_as("image", outcome.map_err(CommandError::Failed))

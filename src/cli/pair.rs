@@ -46,6 +46,9 @@ pub(super) struct PairArgs {
     /// Do not send test frames to serial ports; use this if a UPS or another device is attached
     #[arg(long)]
     no_serial: bool,
+    /// Do not schedule a drill at 04:00 for a standby that has booted or changed
+    #[arg(long)]
+    no_drill: bool,
     /// Find the links and show the plan, but change nothing
     #[arg(long)]
     dry_run: bool,
@@ -75,6 +78,7 @@ pub(super) fn run(args: PairArgs) -> ExitCode {
         cluster: args.cluster,
         program: args.program,
         no_serial: args.no_serial,
+        no_drill: args.no_drill,
         dry_run: args.dry_run,
         yes: args.yes,
         force: args.force,

@@ -11,6 +11,7 @@ fn mistakes_are_named_with_their_fix() {
         (drill("time = '4 am'"), "for example `time = \"04:00\"`"),
         (drill("time = '04:00'\ndays = ['sundy']"), "did you mean `sunday`"),
         (drill("time = '04:00'\ngroups = ['nothing']"), "unknown group \"nothing\""),
+        (drill("time = '04:00'\nalso = ['nothing']"), "unknown group \"nothing\""),
         (drill("time = '04:00'\nday = 'sunday'"), "did you mean `days`"),
         (with("ignore_ports = [0]", ""), "use numbers from 1 to 65535"),
         (with("ignore_ports = [65536]", ""), "use numbers from 1 to 65535"),

@@ -251,6 +251,8 @@ days = ["saturday", "sunday"]
 time = "04:05"
 groups = ["ip"]
 allow = ["/bin/role"]
+only_untried = true
+also = ["ip"]
 [page]
 listen = ["0.0.0.0:7694", "[::1]:80"]
 login = true

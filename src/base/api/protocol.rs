@@ -46,6 +46,7 @@ pub struct ControlRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// For `condition`: good, bad or unknown; for `maintenance`: on or off; for `reload`: force.
+    /// For `drill`: `scheduled`, or `renewal` if the schedule tries only untried standbys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
     /// For `condition`: the reason for the state.

@@ -9,9 +9,12 @@ use serde::{Deserialize, Serialize};
 pub struct NodeTrial {
     /// The node's name.
     pub node: String,
-    /// It has served the group with passing checks, and with the configuration, units, scripts and
+    /// It has served the group since its last boot, with the configuration, files, packages and
     /// images that it has now. False if it is not heard.
     pub tried: bool,
+    /// What else is known against a takeover.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubt: Option<TrialDoubt>,
     /// When it last began to serve the group, in seconds since 1970 by its own clock.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub served_at: Option<u64>,
@@ -21,6 +24,38 @@ pub struct NodeTrial {
     /// The node that ran that drill, and notifies of it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub drilled_by: Option<String>,
+}
+
+/// Why a node that has served a group is not said to take it over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TrialDoubt {
+    /// No check and no port could judge it.
+    OnlyStarted,
+    /// It has booted since.
+    BeforeBoot,
+    /// Its machine lacks something that the group uses on the owner's.
+    Differs,
+    /// One of a later release.
+    #[serde(other)]
+    Other,
+}
+
+impl NodeTrial {
+    /// How far the node is from being known to take over, and the word for that in messages.
+    pub(crate) fn standing(&self) -> (u8, &'static str) {
+        match self.doubt {
+            None if self.tried => (0, "tried"),
+            Some(TrialDoubt::OnlyStarted) => (1, "only-started"),
+            Some(TrialDoubt::BeforeBoot) => (2, "before-boot"),
+            _ => (3, "untried"),
+        }
+    }
+
+    /// Whether a problem already says that a takeover would fail.
+    pub fn is_broken(&self) -> bool {
+        self.drill_failure.is_some() || self.doubt == Some(TrialDoubt::Differs)
+    }
 }
 
 /// The TCP ports on a group's floating addresses that every owner must answer on.
@@ -42,11 +77,6 @@ impl PortsReport {
 }
 
 impl GroupReport {
-    /// Whether `node` is known to serve the group as it is now.
-    pub fn is_tried_on(&self, node: &str) -> bool {
-        self.trials.iter().any(|trial| trial.node == node && trial.tried)
-    }
-
     /// The trials of the nodes that do not own the group. There are none while nobody does.
     pub fn standby_trials(&self) -> impl Iterator<Item = &NodeTrial> {
         let is_standby = |it: &&NodeTrial| self.owner.as_ref().is_some_and(|own| *own != it.node);
@@ -63,10 +93,11 @@ impl GroupReport {
     pub fn trial_lines(&self) -> impl Iterator<Item = Message> {
         let able = self.standby_trials().filter(|trial| {
             let rank = crate::placement::rank_of(self, &trial.node);
-            trial.drill_failure.is_none() && rank.is_some_and(|rank| rank.fault().is_none())
+            !trial.is_broken() && rank.is_some_and(|rank| rank.fault().is_none())
         });
         let line = |it: &NodeTrial| {
-            let line = msg!(trial_status, node = it.node, tried = it.tried, group = self.name);
+            let line =
+                msg!(trial_status, node = it.node, state = it.standing().1, group = self.name);
             let caution = self.drill_caution().filter(|_| !it.tried);
             caution.map_or(line.clone(), |caution| Message::join([line, caution], ". "))
         };

@@ -102,19 +102,21 @@ pub fn next_owner<'a>(groups: impl Iterator<Item = &'a GroupReport>) -> Option<M
             (crate::placement::rank_of(group, peer).map(|it| it.lasting_handicaps()), place)
         };
         let peer = group.candidates.iter().filter(|it| *it != node).min_by_key(weight)?;
-        Some((node, peer, group.is_tried_on(peer), group))
+        let trial = group.trials.iter().find(|it| it.node == *peer).cloned().unwrap_or_default();
+        (!trial.is_broken()).then_some((node, peer, trial, group))
     };
     let serving = groups.filter(|group| group.health.state == HealthState::Serving);
     let pairs: Vec<_> = serving.map(pair).collect::<Option<_>>()?;
     let (node, peer, ..) = *pairs.first()?;
-    let verdict =
-        match (pairs.iter().all(|it| it.2), pairs.iter().all(|it| (it.0, it.1) == (node, peer))) {
-            (true, true) => msg!(page_second_ready, node, peer),
-            (true, false) => msg!(page_any_ready),
-            (false, true) => msg!(page_second_untried, node, peer),
-            (false, false) => msg!(page_any_untried),
-        };
-    let caution = pairs.iter().filter(|it| !it.2).find_map(|it| it.3.drill_caution());
+    let (distance, state) = pairs.iter().map(|it| it.2.standing()).max()?;
+    let doubt = msg!(page_doubt, state);
+    let verdict = match (distance == 0, pairs.iter().all(|it| (it.0, it.1) == (node, peer))) {
+        (true, true) => msg!(page_second_ready, node, peer),
+        (true, false) => msg!(page_any_ready),
+        (false, true) => msg!(page_second_untried, node, peer, doubt),
+        (false, false) => msg!(page_any_untried, doubt),
+    };
+    let caution = pairs.iter().filter(|it| !it.2.tried).find_map(|it| it.3.drill_caution());
     Some(match caution {
         Some(caution) => msg!(page_drill_caution, verdict, caution),
         None => verdict,

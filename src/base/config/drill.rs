@@ -16,6 +16,10 @@ pub struct DrillSchedule {
     pub groups: Vec<String>,
     /// The promotions that a drill may run.
     pub allow: Vec<String>,
+    /// Only untried standbys are tried, and only with groups that a drill cannot harm.
+    pub only_untried: bool,
+    /// The groups that are tried in addition.
+    pub also: Vec<String>,
 }
 
 impl DrillSchedule {
@@ -25,9 +29,11 @@ impl DrillSchedule {
     }
 
     /// Whether a group with these promotions is tried. One that is named is, if only to be refused.
-    pub fn includes(&self, group: &str, promotions: &[String]) -> bool {
-        self.groups.is_empty() && promotions.iter().all(|it| self.allow.contains(it))
-            || self.groups.iter().any(|name| name == group)
+    /// `is_harmless`: it has no data, and its files and packages agree on its nodes.
+    pub fn includes(&self, group: &str, promotions: &[String], is_harmless: bool) -> bool {
+        let is_allowed = promotions.iter().all(|it| self.allow.contains(it));
+        self.groups.is_empty() && is_allowed && (is_harmless || !self.only_untried)
+            || self.groups.iter().chain(&self.also).any(|name| name == group)
     }
 
     pub(super) fn table(&self) -> String {
@@ -36,6 +42,8 @@ impl DrillSchedule {
             .list("days", &days)
             .list("groups", &self.groups)
             .list("allow", &self.allow)
+            .changed("only_untried", self.only_untried, false)
+            .list("also", &self.also)
             .under("[drill]")
     }
 }

@@ -99,14 +99,22 @@ impl ListedProcess {
         words.map(|word| std::ffi::OsStr::from_bytes(word).to_owned()).collect()
     }
 
+    fn open_files(&self) -> impl Iterator<Item = PathBuf> {
+        let open = fs::read_dir(format!("/proc/{}/fd", self.pid)).into_iter().flatten().flatten();
+        open.filter_map(|file| fs::read_link(file.path()).ok())
+    }
+
+    /// Whether it has this file open.
+    pub fn has_open(&self, path: &str) -> bool {
+        self.open_files().any(|it| it.as_os_str() == path)
+    }
+
     /// The inodes of its sockets.
     pub fn sockets(&self) -> Vec<u32> {
-        let open = std::fs::read_dir(format!("/proc/{}/fd", self.pid));
-        let inode = |file: std::fs::DirEntry| {
-            let target = std::fs::read_link(file.path()).ok()?;
+        let inode = |target: PathBuf| {
             target.to_str()?.strip_prefix("socket:[")?.strip_suffix(']')?.parse().ok()
         };
-        open.into_iter().flatten().flatten().filter_map(inode).collect()
+        self.open_files().filter_map(inode).collect()
     }
 
     /// Its real user ID.

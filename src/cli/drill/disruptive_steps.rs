@@ -14,23 +14,30 @@ use std::time::{Duration, Instant};
 
 /// Time to wait beyond the timeout before declaring a watchdog broken.
 const MARGIN: Duration = Duration::from_secs(5);
+/// The most addresses that are pinged at a time. Each gets a thousand pings a second.
+const METERS_MAX: usize = 4;
 
 fn is_mine(group: &GroupReport, report: &Report) -> bool {
     group.owner.as_deref() == Some(report.node.as_str())
 }
 
-/// Has the daemon move each group in turn to its standbys and back.
+/// Has the daemon move the groups to their standbys and back.
 pub(super) fn switchover(drill: &Drill, report: &Report) -> DrillOutcome {
     let is_chosen = |group: &&GroupReport| match &drill.args.groups[..] {
         [] => group.prefer.len() > 1 && !group.stopped_by_hand,
         names => names.contains(&group.name),
     };
     let (mut details, mut fixes) = (Vec::new(), Vec::new());
-    for group in report.groups.iter().filter(is_chosen) {
-        let allow = consent(drill, group);
-        let listener = listen(drill, group);
-        let result = there_and_back(drill, group, allow);
-        let silence = listener.map(OutageMeter::end).filter(|_| result.is_ok());
+    // Consent to a promotion is for one group.
+    let (plain, promoting): (Vec<_>, Vec<_>) =
+        report.groups.iter().filter(is_chosen).partition(|group| group.promotions.is_empty());
+    for groups in [&plain[..]].into_iter().chain(promoting.chunks(1)).filter(|it| !it.is_empty()) {
+        let allow = consent(drill, groups[0]);
+        let meters = groups.iter().filter_map(|group| listen(drill, group));
+        let meters = Vec::from_iter(meters.take(METERS_MAX));
+        let result = there_and_back(drill, groups, allow);
+        let silence = meters.into_iter().map(OutageMeter::end).filter(|_| result.is_ok());
+        let silence = Vec::from_iter(silence);
         details.push(result.unwrap_or_else(|(why, fix)| {
             fixes.push(fix);
             why
@@ -59,11 +66,11 @@ fn consent(drill: &Drill, group: &GroupReport) -> Vec<String> {
 /// The error is the reason and the fix. If this process ends, the daemon returns the group at once.
 fn there_and_back(
     drill: &Drill,
-    group: &GroupReport,
+    groups: &[&GroupReport],
     allow: Vec<String>,
 ) -> Result<String, (String, String)> {
     let request = ControlRequest {
-        groups: vec![group.name.clone()],
+        groups: groups.iter().map(|group| group.name.clone()).collect(),
         sure: drill.args.force,
         allow,
         follow: true,

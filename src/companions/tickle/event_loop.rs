@@ -4,7 +4,8 @@ use crate::list::ConnectionList;
 use crate::port::{self, DATAGRAM_MAX, ListPort, PORT};
 use crate::rounds::TickleRounds;
 use crate::scan::{self, MachineNetworks};
-use crate::segment::TickleSocket;
+use crate::segment::{TickleKind, TickleSocket, scoped};
+use crate::stale::StaleSockets;
 use latido_api::health::HealthState;
 use latido_api::placement::rank_of;
 use latido_api::report::{GroupReport, Report};
@@ -62,6 +63,7 @@ struct TickledAddress {
     /// The connections in the peers' lists that were given to `rounds`.
     taken: BTreeSet<TcpEnds>,
     rounds: TickleRounds,
+    stale: StaleSockets,
 }
 
 impl TickledAddress {
@@ -80,6 +82,8 @@ pub(crate) struct TickleLoop {
     peers: Vec<TicklePeer>,
     list: ConnectionList,
     is_overfull: bool,
+    /// The addresses of the first search were here before, so their connections are alive.
+    has_searched: bool,
     held: BTreeMap<IpAddr, TickledAddress>,
     /// When each address left whose connections are still listed.
     released: BTreeMap<IpAddr, Instant>,
@@ -113,6 +117,7 @@ impl TickleLoop {
             port: ListPort::bind(),
             list: ConnectionList::default(),
             is_overfull: false,
+            has_searched: false,
             held: BTreeMap::new(),
             released: BTreeMap::new(),
             inner: Vec::new(),
@@ -140,7 +145,8 @@ impl TickleLoop {
         }
         let times = [self.send(), self.wake(), self.scan_at, Some(self.status_at())];
         let next = times.into_iter().flatten().fold(self.report()?, Instant::min);
-        let fds = [Some(self.monitor.fd()), self.port.as_ref().ok().map(ListPort::fd)];
+        let mut fds = vec![Some(self.monitor.fd()), self.port.as_ref().ok().map(ListPort::fd)];
+        fds.extend(self.held.values().map(|it| it.stale.fd()));
         wait_readable(&fds, Some(next.saturating_duration_since(Instant::now())));
         Ok(())
     }
@@ -178,7 +184,7 @@ impl TickleLoop {
         }
         // Read the addresses again: what the search has missed may have ended after one left.
         let Some(after) = self.networks() else { return Ok(()) };
-        let has_released = self.follow(after.held(&self.settings));
+        let has_released = self.follow(after.held(&self.settings), &found.connections);
         let is_open = |it: &TcpEnds| found.connections.contains(it);
         self.list.retain(|it| is_open(it) || !self.held.contains_key(&it.local.ip()));
         let is_listed = |it: &TcpEnds| {
@@ -202,9 +208,10 @@ impl TickleLoop {
         read.map_err(|error| self.log(format!("cannot list the addresses: {error}"))).ok()
     }
 
-    /// Notes which addresses are here now. Returns whether one has left.
-    fn follow(&mut self, here: BTreeMap<IpAddr, u32>) -> bool {
-        let now = Instant::now();
+    /// Notes which addresses are here now, and the sockets that were `found` before. Returns
+    /// whether an address has left.
+    fn follow(&mut self, here: BTreeMap<IpAddr, u32>, found: &BTreeSet<TcpEnds>) -> bool {
+        let (now, is_move) = (Instant::now(), std::mem::replace(&mut self.has_searched, true));
         let left = Vec::from_iter(self.held.keys().copied().filter(|it| !here.contains_key(it)));
         for address in &left {
             self.held.remove(address);
@@ -216,14 +223,15 @@ impl TickleLoop {
                 // The address may return without having served elsewhere.
                 let mut rounds = TickleRounds::default();
                 rounds.add(self.list.all().copied().filter(|it| it.local.ip() == address), now);
-                let taken = BTreeSet::new();
+                let stale = found.iter().filter(|it| is_move && it.local.ip() == address);
                 TickledAddress {
                     interface,
                     since: now,
                     running_since: None,
                     socket: None,
-                    taken,
+                    taken: BTreeSet::new(),
                     rounds,
+                    stale: StaleSockets::new(stale.copied().collect()),
                 }
             };
             self.held.entry(address).or_insert_with(arrived).interface = interface;
@@ -297,11 +305,17 @@ impl TickleLoop {
             let socket = held.socket.as_ref()?;
             for (connection, kind) in held.rounds.take_due(Instant::now()) {
                 // One that this node has too has survived, or its client has reconnected.
-                if !self.list.contains(&connection) {
+                let local = scoped(connection.local.ip(), held.interface);
+                let is_dead =
+                    held.taken.contains(&connection) && held.stale.expect(&connection, local);
+                if is_dead || !self.list.contains(&connection) {
                     socket.send(&connection, kind);
                 }
             }
-            held.rounds.next()
+            for (connection, number) in held.stale.take_answers() {
+                socket.send(&connection, TickleKind::Reset(number));
+            }
+            held.rounds.next().into_iter().chain(held.stale.deadline()).min()
         };
         self.held.values_mut().filter_map(wake).min()
     }

@@ -12,6 +12,7 @@ mod port;
 mod rounds;
 mod scan;
 mod segment;
+mod stale;
 
 use latido_api::Client;
 use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};

@@ -1,7 +1,7 @@
 //! The TCP segments that draw an answer from a waiting client, and the socket that sends them.
 use latido_platform::netlink::TcpEnds;
 use smoltcp::phy::ChecksumCapabilities;
-use smoltcp::wire::{IpProtocol, IpRepr, TcpPacket};
+use smoltcp::wire::{IpProtocol, IpRepr, TcpPacket, TcpSeqNumber};
 use socket2::{Domain, Protocol, Socket, Type};
 use std::io;
 use std::net::{IpAddr, SocketAddr, SocketAddrV6};
@@ -14,13 +14,15 @@ const RAW: i32 = 255;
 /// Packets for absent clients wait for ARP, and must leave room for the others. In bytes.
 const SEND_BUFFER: usize = 8 << 20;
 
-/// The flags of a segment. Its numbers are 0, so the client answers with the right ones.
+/// The flags of a segment. A client answers the numbers 0 with the right ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TickleKind {
     /// RFC 5961, 4.2. It passes the client's conntrack, and leaves no entry in ours.
     SynAck,
     /// RFC 9293, 3.10.7.4. The answer passes a firewall of ours that wants a SYN for a new entry.
     Ack,
+    /// A reset with the right number.
+    Reset(TcpSeqNumber),
 }
 
 /// The IP packet, or `None` if the ends are of different families.
@@ -34,7 +36,11 @@ fn packet(ends: &TcpEnds, kind: TickleKind) -> Option<Vec<u8>> {
     tcp.set_src_port(ends.local.port());
     tcp.set_dst_port(ends.remote.port());
     tcp.set_header_len(HEADER_LEN);
-    tcp.set_ack(true);
+    if let TickleKind::Reset(number) = kind {
+        tcp.set_rst(true);
+        tcp.set_seq_number(number);
+    }
+    tcp.set_ack(!tcp.rst());
     tcp.set_syn(kind == TickleKind::SynAck);
     tcp.set_window_len(WINDOW);
     tcp.fill_checksum(&from, &to);
@@ -67,7 +73,7 @@ impl TickleSocket {
     }
 }
 
-fn scoped(address: IpAddr, interface: u32) -> SocketAddr {
+pub(crate) fn scoped(address: IpAddr, interface: u32) -> SocketAddr {
     match address {
         IpAddr::V6(it) if it.is_unicast_link_local() => {
             SocketAddrV6::new(it, 0, 0, interface).into()

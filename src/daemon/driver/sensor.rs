@@ -77,6 +77,8 @@ pub struct KindFindings {
     pub ports: Vec<SocketAddr>,
     /// It would not start here, even if it runs now.
     pub would_not_start: bool,
+    /// Whether the firewall has Docker's chains; `None` if the group does not depend on that.
+    pub has_chains: Option<bool>,
 }
 
 /// The running part of a kind. The first two methods run on the event loop, and must neither block

@@ -90,6 +90,14 @@ impl ResourceDefinition {
         files
     }
 
+    /// Whether a process runs in its unit, or in an instance such as `postfix@-.service`.
+    pub fn has_process(&self, pid: i32) -> bool {
+        let groups = std::fs::read_to_string(format!("/proc/{pid}/cgroup")).unwrap_or_default();
+        self.units.first().and_then(|unit| unit.rsplit_once('.')).is_some_and(|(name, _)| {
+            [".service", "@"].iter().any(|end| groups.contains(&format!("/{name}{end}")))
+        })
+    }
+
     /// The files that an administrator has written for it, or may: its scripts and its unit.
     pub(crate) fn own_files(&self) -> Vec<PathBuf> {
         let units = self.units.iter().map(|unit| Path::new(UNIT_DIRS[0]).join(unit));

@@ -54,6 +54,7 @@ struct ContainerStart {
     images: Vec<(u32, u32)>,
     ports: Vec<std::net::SocketAddr>,
     has_obstacles: bool,
+    has_chains: Option<bool>,
 }
 
 impl ContainerFindings {
@@ -92,6 +93,7 @@ impl KindSensor for ContainerSensor {
             to.parts.extend(&start.images);
             to.ports.extend(&start.ports);
             to.would_not_start |= start.has_obstacles;
+            to.has_chains = start.has_chains;
         }
     }
 
@@ -299,6 +301,7 @@ impl ContainerInspection {
             let hash = |note: &ImageNote| latido_config::name_hash(&format!("{:?}", note.marks));
             start.images.extend(survey.images.iter().map(|(note, _)| (note.key, hash(note))));
             start.ports.extend(&survey.ports);
+            start.has_chains = start.has_chains.or(survey.has_chains);
             start.has_obstacles |= !survey.obstacles.is_empty();
             let labelled = |text: &Message| msg!(labelled, label, text);
             let differs = |(note, _): &&(ImageNote, Message)| findings.differs(note);

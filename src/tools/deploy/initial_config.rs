@@ -53,6 +53,7 @@ pub fn first_config(profile: &Profile, initial: &InitialConfig) -> String {
         address: &initial.address,
         interface: &interface,
         page: false,
+        drill: false,
     };
     template.text()
 }
@@ -70,6 +71,8 @@ pub(crate) struct ConfigTemplate<'a> {
     pub(crate) interface: &'a str,
     /// Whether the status page is on, or only shown as a comment.
     pub(crate) page: bool,
+    /// The same for the nightly drill.
+    pub(crate) drill: bool,
 }
 
 impl ConfigTemplate<'_> {
@@ -88,7 +91,7 @@ impl ConfigTemplate<'_> {
             ipv4 => (ipv4.to_owned(), "0.0.0.0"),
         };
         let url = toml_string(&format!("http://{host}/"));
-        let page = if self.page { "" } else { "# " };
+        let [page, drill] = [self.page, self.drill].map(|is_on| if is_on { "" } else { "# " });
         format!(
             r#"# All nodes have this file. After editing it, run: latido apply
 # docs/configuration.md explains every key.
@@ -121,10 +124,10 @@ resources = [
 {page}[page]
 {page}listen = "{any}:7694"
 
-# Move each group to its standby and back once a week: see docs/drills.md.
-# [drill]
-# days = ["sunday"]
-# time = "04:00"
+# After a standby has booted or changed, move the group there and back: see docs/drills.md.
+{drill}[drill]
+{drill}time         = "04:00"
+{drill}only_untried = true
 
 # Notifications: see docs/notifications.md.
 # [[notify]]
@@ -169,7 +172,7 @@ mod tests {
         let bare =
             optional.iter().fold(text.clone(), |it, key| it.replace(&format!("\n{key}"), "\n#"));
         assert_eq!(read(&bare), read(&text));
-        let examples = ["[", "{", "serial", "listen", "webhook", "days", "time ="];
+        let examples = ["[", "{", "serial", "listen", "webhook", "time ", "only_"];
         let full =
             read(&examples.iter().fold(text, |it, start| it.replace(&format!("# {start}"), start)));
         assert_eq!((full.groups[0].resources[1].checks.len(), full.web.notify.len()), (1, 1));

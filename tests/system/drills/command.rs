@@ -27,6 +27,9 @@ fn a_standby_is_tried_from_its_first_service_until_the_group_changes() {
     scene.cut_power("laptop");
     scene.wait_problem("pi", &["laptop"]);
     scene.boot("laptop");
+    until_group(&scene, "a doubt", |group| group["trials"][1]["doubt"] == "before-boot");
+    until_laptop_is(&scene, false);
+    scene.latido_ok("pi", &["drill"]);
     until_laptop_is(&scene, true);
 
     let script = scene.lab.dir().join("server.pl");

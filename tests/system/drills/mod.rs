@@ -1,5 +1,6 @@
 //! Tried standbys, learnt ports and drills, with real daemons.
 mod command;
+mod moves;
 mod ports;
 
 use crate::world::{Config, NODES, Scene, group_of};

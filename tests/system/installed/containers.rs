@@ -322,6 +322,18 @@ fn a_standby_reports_missing_and_different_images_and_local_data() {
 }
 
 #[test]
+fn a_standby_that_has_lost_dockers_chains_is_a_problem_until_docker_restarts() {
+    let [pi, laptop] = &pair("docker", COMPOSE);
+    let app = "services:\n  web: { image: busybox:1.37, command: httpd -f, ports: ['80:80'] }\n";
+    [pi, laptop].into_iter().for_each(|node| node.write("/etc/latido/app.yaml", app));
+    start(pi, laptop);
+    laptop.does("iptables -t nat -F; iptables -t nat -X");
+    until_says(pi, "latido status --check", "would not work on laptop: Docker's chains");
+    laptop.does("systemctl restart docker");
+    pi.until("repaired", || !says(pi, "latido status", "Docker's chains"));
+}
+
+#[test]
 fn a_standby_reports_a_missing_network_volume_and_device_and_a_port_before_its_address() {
     const NEEDY: &str = "services:
   web:

@@ -58,6 +58,31 @@ fn planned_moves_wake_the_newest_clients_of_a_server_that_stops_after_its_addres
 }
 
 #[test]
+fn a_move_back_wakes_a_client_that_has_reconnected_from_the_same_port() {
+    let site = WaitingSite::new("", "");
+    for node in NODES {
+        site.node(node).spawn("server", SERVER.split(' ')).expect("socat");
+    }
+    site.start_and_settle();
+    let connect = |address: std::net::IpAddr| {
+        let to = SocketAddr::new(address, FEED);
+        let from = if to.is_ipv4() { "0.0.0.0:700" } else { "[::]:701" };
+        let attempt = move || {
+            let socket = Socket::new(Domain::for_address(to), Type::STREAM, None).ok()?;
+            socket.bind(&from.parse::<SocketAddr>().ok()?.into()).ok()?;
+            socket.connect(&to.into()).and_then(|()| socket.set_nonblocking(true)).ok()?;
+            Some(TcpStream::from(socket))
+        };
+        site.wait("a connection", || site.on_client(attempt))
+    };
+    for owner in NODES {
+        let waiting = BOTH.map(connect);
+        site.latido_ok(owner, &["switchover"]);
+        site.wait_reset(&waiting);
+    }
+}
+
+#[test]
 fn the_list_survives_new_keys_and_restarts_of_the_companions() {
     let site = WaitingSite::with_server();
     let older = site.connect_known(VIRTUAL, "laptop");

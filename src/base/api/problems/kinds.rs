@@ -292,6 +292,12 @@ problem_kinds! {
     DrillFailed "drill-failed" Warning, OfCluster, After(0), Measured(15),
         "A node has not served a group in the last drill."
         "Repair it, and run `latido drill` again.";
+    StandbyDiffers "standby-differs" Warning, OfCluster, After(60), Measured(60),
+        "A standby lacks something that a group uses on its owner, such as a free port."
+        "Follow the text: it names the port, the setting or the module.";
+    DrillRefused "drill-refused" Warning, OfNode, After(0), Measured(15),
+        "A scheduled drill was refused twice in a row."
+        "Remove the reason, and run `latido drill`.";
     ContainerRelease "container-release" Warning, OfNode, After(60), Measured(60),
         "A takeover has started another image than the last owner ran."
         "Pull the same image on every node.";

@@ -24,8 +24,8 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Dri
     }
     let names = group_names(document);
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    let groups = table.strings("groups", report).unwrap_or_default();
-    for group in groups.iter().filter(|group| !names.contains(&group.value.as_str())) {
+    let [groups, also] = ["groups", "also"].map(|it| table.strings(it, report).unwrap_or_default());
+    for group in groups.iter().chain(&also).filter(|group| !names.contains(&group.value.as_str())) {
         let fix = did_you_mean(&group.value, &names, "use the name of a [[group]]");
         report.error(group.at, format!("unknown group \"{}\"", group.value), fix);
     }
@@ -38,6 +38,8 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Dri
         return None;
     };
     let allow = table.strings("allow", report).unwrap_or_default();
-    let [groups, allow] = [groups, allow].map(|all| all.into_iter().map(|it| it.value).collect());
-    Some(DrillSchedule { days, minute, groups, allow })
+    let only_untried = table.boolean("only_untried", report).unwrap_or_default();
+    let [groups, allow, also] =
+        [groups, allow, also].map(|all| all.into_iter().map(|it| it.value).collect());
+    Some(DrillSchedule { days, minute, groups, allow, only_untried, also })
 }

@@ -103,7 +103,7 @@ pub(super) const KEYS: [(&str, &[&str]); 27] = [
             "recovers",
         ],
     ),
-    ("[drill]", &["days", "time", "groups", "allow"]),
+    ("[drill]", &["days", "time", "groups", "allow", "only_untried", "also"]),
     ("[service_files]", &["add", "ignore"]),
     ("[panel]", &["owner", "standby", "alarm", "button"]),
     ("[page]", &["listen", "login", "users", "tls", "certificate", "key", "nodes"]),

@@ -75,6 +75,8 @@ pub(super) fn own(report: &Report) -> Vec<NodeProblem> {
     let theirs = Vec::from_iter(theirs.map(|(group, it)| format!("{}/{}", group.name, it.node)));
     let mut all = of_node(report);
     all.retain(|it| it.kind != ProblemKind::DrillFailed || !theirs.contains(&it.subject));
+    let is_own = |it: &NodeProblem| it.subject.ends_with(&format!("/{}", report.node));
+    all.retain(|it| it.kind != ProblemKind::StandbyDiffers || is_own(it));
     all
 }
 

@@ -138,6 +138,8 @@ pair-complete = Everything is already installed and running. To change the versi
 pair-using-file = {"\u000A"}Using { $file } from { $node }{"\u000A"}{ $diff }
 pair-then-sync = Then `latido sync setup`, which starts file replication.
 pair-then-switchover = Then a switchover to the other node and back, as a test.
+pair-nightly-drill = At 04:00, Latido will try a standby that has booted or changed, with two short interruptions.
+    --no-drill leaves that out.
 pair-address-of-daemon = --address is in use on this machine, where { $name } is running. To replace
     { $name } and keep its addresses, run `latido adopt` instead
 pair-address-in-use = --address is in use on this machine: choose an unused one

@@ -1,14 +1,33 @@
 ### Tried standbys, learnt ports and drills: src/daemon/engine/sensors/trials and src/daemon/engine/drills.
 
-trial-status = { $tried ->
-        [true] { $node } takes over: it has served { $group } as it is now
+trial-status = { $state ->
+        [tried] { $node } takes over: it has served { $group } as it is now
+        [only-started] { $node } should take over: it has started { $group }, but no check or port could judge that
+        [before-boot] { $node } should take over, but was tried before its last boot: run `latido drill`
        *[other] { $node } should take over, but is untried with { $group } as it is now: run `latido drill`
     }
 trial-in-progress = a drill is in progress on { $node }
 trials-unsaved = cannot write { $path }: { $error }. After a restart, this node counts as untried: free
     space or make it writable, or choose another --state-dir
-page-second-untried = If { $node } fails, { $peer } should take over. That is untried: run `latido drill`.
-page-any-untried = If a node fails, another one should take over. That is untried: run `latido drill`.
+page-second-untried = If { $node } fails, { $peer } should take over. { $doubt }
+page-any-untried = If a node fails, another one should take over. { $doubt }
+page-doubt = { $state ->
+        [only-started] It has started the services, but nothing could judge them: add a `check`.
+        [before-boot] It was tried before its last boot: run `latido drill`.
+       *[other] That is untried: run `latido drill`.
+    }
+problem-lack = { $group } would not work on { $node }: { $what }.
+lack-port = { $holder ->
+        [none] another program
+       *[other] { $holder }
+    } listens on TCP port { $port } there. Stop and disable that, or give it another port
+lack-setting = the kernel does not forward packets there, as the owner's does. Put `{ $name } = 1` into a file in
+    /etc/sysctl.d, and run `sysctl --system`
+lack-module = the kernel module { $name } cannot be loaded there. Install it, or reboot if the kernel was upgraded
+lack-chains = Docker's chains are missing from the firewall there, as after a restart of nftables. Run
+    `systemctl restart docker`
+problem-drill-refused = The last { $count } scheduled drills of { $group } on { $node } were refused: { $why }. Correct that,
+    then run `latido drill { $group }`.
 outage-drill = a drill
 outage-maintenance = a service stopped during maintenance
 tracking-owner-only = only the owner can pass this check, so it does not count here

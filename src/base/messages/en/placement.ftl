@@ -24,7 +24,7 @@ placement-reason = { $reason ->
         [flapping] { $node } has lost it repeatedly, and must stay healthy for a while first
         [standby] { $node } is in standby
         [maintenance] { $node } is in maintenance
-        [warning] { $node } has a hardware, disk or network warning
+        [warning] { $node } has a warning about its hardware, disk, network or ports
         [fewer-references] { $node } reaches fewer reference hosts
         [replacement] { $node } has replaced a dead node, and has not served it yet
         [not-wished] the last switchover sent it away from { $node }

@@ -150,6 +150,8 @@ pair-complete = Todo está ya instalado y en marcha. Para cambiar de versión, u
 pair-using-file = {"\u000A"}Se usa { $file } de { $node }{"\u000A"}{ $diff }
 pair-then-sync = Después, `latido sync setup`, que inicia la replicación de archivos.
 pair-then-switchover = Después, como prueba, un traspaso al otro nodo y otro de vuelta.
+pair-nightly-drill = A las 04:00, Latido probará la reserva si ha arrancado de nuevo o ha cambiado, con dos
+    interrupciones breves. --no-drill lo omite.
 pair-address-of-daemon = --address está en uso en esta máquina, donde funciona { $name }. Para
     sustituir { $name } y conservar sus direcciones, ejecute `latido adopt`
 pair-address-in-use = --address está en uso en esta máquina: elija una dirección libre

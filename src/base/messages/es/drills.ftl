@@ -1,15 +1,35 @@
 ### Reservas probadas, puertos aprendidos y simulacros: src/daemon/engine/sensors/trials y src/daemon/engine/drills.
 
-trial-status = { $tried ->
-        [true] { $node } toma el relevo: ya ha servido { $group } tal como es ahora
+trial-status = { $state ->
+        [tried] { $node } toma el relevo: ya ha servido { $group } tal como es ahora
+        [only-started] { $node } debería tomar el relevo: ha arrancado { $group }, pero ninguna comprobación ni puerto
+            pudo juzgarlo
+        [before-boot] { $node } debería tomar el relevo, pero se probó antes de su último arranque: ejecute `latido drill`
        *[other] { $node } debería tomar el relevo, pero no se ha probado con { $group } tal como es ahora: ejecute
             `latido drill`
     }
 trial-in-progress = hay un simulacro en curso en { $node }
 trials-unsaved = no se puede escribir { $path }: { $error }. Tras un reinicio, este nodo contará como no probado:
     libere espacio o permita escribir ahí, o elija otro directorio con --state-dir
-page-second-untried = Si { $node } falla, { $peer } debería tomar el relevo. No se ha probado: ejecute `latido drill`.
-page-any-untried = Si un nodo falla, otro debería tomar el relevo. No se ha probado: ejecute `latido drill`.
+page-second-untried = Si { $node } falla, { $peer } debería tomar el relevo. { $doubt }
+page-any-untried = Si un nodo falla, otro debería tomar el relevo. { $doubt }
+page-doubt = { $state ->
+        [only-started] Ha arrancado los servicios, pero nada pudo juzgarlos: añada un `check`.
+        [before-boot] Se probó antes de su último arranque: ejecute `latido drill`.
+       *[other] No se ha probado: ejecute `latido drill`.
+    }
+problem-lack = { $group } no funcionaría en { $node }: { $what }.
+lack-port = { $holder ->
+        [none] otro programa
+       *[other] { $holder }
+    } escucha allí en el puerto TCP { $port }. Deténgalo y deshabilítelo, o asígnele otro puerto
+lack-setting = allí el núcleo no reenvía paquetes, y el del propietario sí. Ponga `{ $name } = 1` en un archivo de
+    /etc/sysctl.d, y ejecute `sysctl --system`
+lack-module = allí no se puede cargar el módulo del núcleo { $name }. Instálelo, o reinicie si se actualizó el núcleo
+lack-chains = allí faltan las cadenas de Docker en el cortafuegos, como tras reiniciar nftables. Ejecute
+    `systemctl restart docker`
+problem-drill-refused = Se rechazaron los últimos { $count } simulacros programados de { $group } en { $node }: { $why }.
+    Corríjalo y ejecute `latido drill { $group }`.
 outage-drill = un simulacro
 outage-maintenance = un servicio se detuvo durante el mantenimiento
 tracking-owner-only = solo el propietario puede pasar esta comprobación, así que aquí no cuenta

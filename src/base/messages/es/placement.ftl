@@ -24,7 +24,7 @@ placement-reason = { $reason ->
         [flapping] { $node } lo ha perdido varias veces, y antes tiene que seguir sano un tiempo
         [standby] { $node } está en reserva
         [maintenance] { $node } está en mantenimiento
-        [warning] { $node } tiene un aviso de hardware, de disco o de red
+        [warning] { $node } tiene un aviso de hardware, de disco, de red o de puertos
         [fewer-references] { $node } alcanza menos equipos de referencia
         [replacement] { $node } sustituye a un nodo caído, y aún no lo ha servido
         [not-wished] el último traslado manual lo sacó de { $node }

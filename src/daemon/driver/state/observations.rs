@@ -29,8 +29,10 @@ pub enum Observer {
     Hardware,
     /// The probe of a new owner's ports.
     Probe,
-    /// The judgement of a move by the ports that answered before it.
+    /// The judgement of a move, also by the ports that answered before it.
     Ports,
+    /// The comparison of this machine with what the group uses of its owner's.
+    Needs,
     /// The checks against the floating addresses.
     Outside,
 }

@@ -43,6 +43,10 @@ impl OpenDrill {
             match action {
                 DrillAction::Keep(group, node) => keep(group, node.as_ref(), facts),
                 DrillAction::Record(group, failure) => facts.trials.note_failure(&group, failure),
+                DrillAction::Refused(group, node, why) => {
+                    facts.trials.known().note_refusal(group, node, why);
+                    facts.trials.wake();
+                }
                 DrillAction::Log(text, has_passed) => {
                     let level = if has_passed { Level::Notice } else { Level::Warning };
                     to.push(OrderAction::Log(level, msg!(labelled, label = "drill", text)));

@@ -16,10 +16,11 @@ use crate::state::trials::bulletin::DrillFailure;
 use latido_api::orders::DEFAULT_WAIT;
 use latido_api::report::Report;
 use latido_api::{ControlReply, ControlRequest};
+use latido_core::id::GroupId;
 use latido_messages::{Message, msg};
-use std::collections::VecDeque;
+use schedule::{SCHEDULED, needs_trial};
 use std::time::Duration;
-use trip::{DrillTrip, TripResult};
+use trip::{DrillTrip, TripProgress, TripResult};
 
 /// What the server is to do for a drill.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,6 +29,8 @@ pub(crate) enum DrillAction {
     Keep(usize, Option<String>),
     /// Record a failure of that group.
     Record(String, DrillFailure),
+    /// Count that a scheduled drill has not tried that group on that node, for this reason.
+    Refused(String, String, Message),
     /// Log the result for one standby, and whether it has passed.
     Log(Message, bool),
 }
@@ -41,11 +44,14 @@ pub(crate) struct DrillView<'a> {
     pub(crate) now: Duration,
 }
 
-/// One order: the trips of all its groups, one after the other.
+/// One order: the trips of all its groups. Those of independent groups run together.
 pub(crate) struct DrillRun {
     /// The groups, none meaning all, until the first status turns them into `trips`.
     groups: Option<Vec<String>>,
-    trips: VecDeque<DrillTrip>,
+    trips: Vec<DrillTrip>,
+    running: Vec<DrillTrip>,
+    is_scheduled: bool,
+    only_untried: bool,
     limit: Duration,
     is_forced: bool,
     /// The promotions that it may run.
@@ -59,7 +65,10 @@ impl DrillRun {
     pub(crate) fn new(request: &ControlRequest) -> DrillRun {
         DrillRun {
             groups: Some(request.groups.clone()),
-            trips: VecDeque::new(),
+            trips: Vec::new(),
+            running: Vec::new(),
+            is_scheduled: request.state.as_deref().is_some_and(|it| SCHEDULED.contains(&it)),
+            only_untried: request.state.as_deref() == Some(SCHEDULED[1]),
             limit: request.for_ms.map_or(DEFAULT_WAIT, Duration::from_millis),
             is_forced: request.sure,
             allow: request.allow.clone(),
@@ -68,11 +77,11 @@ impl DrillRun {
         }
     }
 
-    /// Returns the group at once, and begins no further trip.
+    /// Returns the groups at once, and begins no further trip.
     pub(crate) fn interrupt(&mut self) {
         self.groups = None;
-        self.trips.truncate(1);
-        self.trips.iter_mut().for_each(DrillTrip::interrupt);
+        self.trips.clear();
+        self.running.iter_mut().for_each(DrillTrip::interrupt);
     }
 
     /// Takes a new status. Returns the reply when the drill is over.
@@ -82,26 +91,67 @@ impl DrillRun {
         actions: &mut Vec<DrillAction>,
     ) -> Option<ControlReply> {
         if let Some(names) = self.groups.take() {
-            self.plan(&names, view.status);
+            self.plan(&names, view.status, actions);
         }
-        if let Some(trip) = self.trips.front_mut() {
-            let (text, fix) = match trip.advance(view, actions)? {
-                TripResult::Passed(text) => (text, None),
-                TripResult::Failed(text, fix) => (text, Some(fix)),
-            };
-            actions.push(DrillAction::Log(text.clone(), fix.is_none()));
-            self.results.push(text);
-            self.fix = self.fix.take().or(fix);
-            self.trips.pop_front();
+        if self.running.is_empty() {
+            self.begin_trips(view.trials);
+        }
+        for _ in 0..self.running.len() {
+            let mut trip = self.running.remove(0);
+            let others = self.running.iter().map(|it| it.progress).min();
+            match trip.advance((view, others.unwrap_or(TripProgress::ReadyToReturn)), actions) {
+                Some(result) => {
+                    self.conclude(
+                        (&view.status.groups[trip.index].name, &trip.target),
+                        result,
+                        actions,
+                    );
+                }
+                None => self.running.push(trip),
+            }
         }
         let text = Message::join(&self.results, "; ");
-        self.trips.is_empty().then(|| match self.fix.take() {
+        (self.trips.is_empty() && self.running.is_empty()).then(|| match self.fix.take() {
             Some(fix) => ControlReply::refused(text, fix),
             None => ControlReply::noted(&text),
         })
     }
 
-    fn plan(&mut self, names: &[String], status: &Report) {
+    /// Begins the first trip, and with it one of each other independent group.
+    fn begin_trips(&mut self, trials: &KnownTrials) {
+        let is_independent = |it: &DrillTrip| {
+            GroupId::new(it.index).is_some_and(|id| trials.independent.contains(id))
+        };
+        for trip in std::mem::take(&mut self.trips) {
+            let fits = |it: &DrillTrip| {
+                is_independent(it) && is_independent(&trip) && it.index != trip.index
+            };
+            if self.running.iter().all(fits) { &mut self.running } else { &mut self.trips }
+                .push(trip);
+        }
+    }
+
+    fn conclude(
+        &mut self,
+        (group, node): (&str, &str),
+        result: TripResult,
+        to: &mut Vec<DrillAction>,
+    ) {
+        let (text, fix) = match result {
+            TripResult::Passed(text) => (text, None),
+            TripResult::Failed(text, fix) => (text, Some(fix)),
+            TripResult::Untried(why, fix) => {
+                let refused = || DrillAction::Refused(group.into(), node.into(), why.clone());
+                to.extend(self.is_scheduled.then(refused));
+                (msg!(drill_untried, group, node, why), Some(fix))
+            }
+        };
+        to.push(DrillAction::Log(text.clone(), fix.is_none()));
+        self.results.push(text);
+        self.fix = self.fix.take().or(fix);
+    }
+
+    fn plan(&mut self, names: &[String], status: &Report, actions: &mut Vec<DrillAction>) {
         for (index, group) in status.groups.iter().enumerate() {
             let is_wanted = match names {
                 [] => group.prefer.len() > 1 && !group.stopped_by_hand,
@@ -113,11 +163,11 @@ impl DrillRun {
                 self.results.push(msg!(drill_no_standby, group = group.name));
                 self.fix.get_or_insert(msg!(drill_no_standby_fix));
             }
+            targets.retain(|node| !self.only_untried || needs_trial(group, node));
             let unallowed = group.promotions.iter().find(|it| !self.allow.contains(it));
             if let Some((program, node)) = unallowed.zip(targets.first()).filter(|_| is_wanted) {
-                let why = msg!(drill_promotes, program);
-                self.results.push(msg!(drill_untried, group = group.name, node = *node, why));
-                self.fix.get_or_insert(msg!(drill_promotes_fix, program));
+                let (why, fix) = (msg!(drill_promotes, program), msg!(drill_promotes_fix, program));
+                self.conclude((&group.name, node), TripResult::Untried(why, fix), actions);
                 continue;
             }
             let trip = |node: &String| DrillTrip::new(index, node, self.limit, self.is_forced);

@@ -4,8 +4,10 @@ use crate::state::trials::bulletin::{DrillFault, GroupBulletin};
 use latido_api::Order;
 use latido_api::placement::NodeRank;
 use latido_api::report::GroupReport;
+use latido_api::trials::NodeTrial;
 use latido_api::volumes::{VolumeReport, VolumeState};
-use latido_config::name_hash;
+use latido_config::{DrillSchedule, name_hash};
+use latido_core::id::GroupSet;
 
 struct DrilledPair {
     status: Report,
@@ -114,10 +116,9 @@ fn a_healthy_standby_serves_for_a_moment_and_the_group_returns() {
 
 #[test]
 fn the_first_failure_returns_the_group_and_is_recorded_with_the_standbys_reason() {
-    let cases: [(PairChange, u64, DrillFault); 6] = [
+    let cases: [(PairChange, u64, DrillFault); 5] = [
         (|pair| pair.handicap(1, "retry-pause"), 0, DrillFault::Start),
         (|pair| pair.runs_on("pi", "failing"), 0, DrillFault::Failing),
-        (|pair| pair.bulletin("pi").complaint = Some((2, "403".into())), 0, DrillFault::Failing),
         (|pair| pair.runs_on("laptop", "starting"), 0, DrillFault::Failing),
         (|pair| pair.runs_on("pi", "serving"), 10, DrillFault::Unconfirmed),
         (|_| {}, 59, DrillFault::Slow),
@@ -216,4 +217,53 @@ fn a_promotion_needs_consent_that_names_it() {
         assert_eq!(pair.orders(), orders);
         assert_eq!(pair.why().contains("would run /bin/"), orders.is_empty(), "{}", pair.why());
     }
+}
+
+#[test]
+fn a_renewal_covers_only_untried_standbys_that_a_drill_cannot_harm() {
+    let cases: [(PairChange, &[&str], bool); 8] = [
+        (|_| {}, &[], true),
+        (|pair| pair.group().trials[0].tried = true, &["web"], false),
+        (|pair| pair.group().trials[0].drill_failure = Some("it failed".into()), &[], false),
+        (|pair| pair.handicap(1, "failed"), &[], false),
+        (|pair| pair.group().promotions = vec!["/bin/promote".into()], &[], false),
+        (|pair| pair.bulletin("pi").details.releases = Some(7), &[], false),
+        (|pair| pair.trials.with_data = GroupSet::first(1), &[], false),
+        (|pair| pair.trials.with_data = GroupSet::first(1), &["web"], true),
+    ];
+    for (index, (change, also, expected)) in cases.into_iter().enumerate() {
+        let mut pair = DrilledPair::new();
+        pair.group().trials = vec![NodeTrial { node: "pi".into(), ..NodeTrial::default() }];
+        change(&mut pair);
+        let (days, groups, allow) = Default::default();
+        let also = also.iter().map(|it| (*it).to_owned()).collect();
+        let schedule = DrillSchedule { days, minute: 0, groups, allow, only_untried: true, also };
+        let due = schedule::due_groups(&schedule, &pair.status, &pair.trials);
+        assert_eq!(due == ["web"], expected, "case {index}");
+    }
+}
+
+#[test]
+fn a_scheduled_drill_that_is_refused_twice_is_a_problem_until_the_standby_serves() {
+    let mut pair = DrilledPair::new();
+    let problems = |pair: &mut DrilledPair| {
+        pair.trials.review_refusals(|_| false);
+        pair.trials.problems("web", &["pi".into()])
+    };
+    pair.handicap(1, "standby");
+    for (state, expected) in [(Some("scheduled"), 0), (None, 0), (Some("scheduled"), 1)] {
+        let state = state.map(str::to_owned);
+        pair.run = DrillRun::new(&ControlRequest { state, ..ControlRequest::of(Order::Drill) });
+        pair.reply = None;
+        pair.wait(0);
+        for action in std::mem::take(&mut pair.actions) {
+            if let DrillAction::Refused(group, node, why) = action {
+                pair.trials.note_refusal(group, node, why);
+            }
+        }
+        assert_eq!(problems(&mut pair).len(), expected);
+    }
+    assert!(problems(&mut pair)[0].message.contains("pi is in standby"));
+    pair.bulletin("pi").served_at = Some(1);
+    assert!(problems(&mut pair).is_empty());
 }

@@ -1,6 +1,7 @@
 //! One group's trip to one standby and back.
 use super::refusals::refusal;
 use super::{DrillAction, DrillView};
+use crate::state::trials::DWELL;
 use crate::state::trials::bulletin::{DrillFailure, DrillFault};
 use latido_api::health::HealthState;
 use latido_api::orders::is_copying;
@@ -16,9 +17,6 @@ const PREPARATION: Duration = Duration::from_secs(12);
 const BASELINE: Duration = Duration::from_secs(6);
 /// How long the owner may take to begin the move. A node that has just started cannot vote at once.
 const DEPARTURE: Duration = Duration::from_secs(15);
-/// How long the group must serve on the standby. Some services fail just after their start, and
-/// an init script's daemon is missed after three seconds.
-const DWELL: Duration = Duration::from_secs(4);
 /// How long the other nodes may take to see it answer.
 const CONFIRMATION: Duration = Duration::from_secs(10);
 /// How long a tracked check that failed on the standby may go on failing there.
@@ -31,8 +29,19 @@ const FAILED: Handicaps = Handicaps::of(&[Handicap::RetryPause, Handicap::Failed
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum TripResult {
     Passed(Message),
-    /// It has failed, was refused or was interrupted: why, and the fix.
+    /// It has failed: why, and the fix.
     Failed(Message, Message),
+    /// It was refused or interrupted: why, and the fix.
+    Untried(Message, Message),
+}
+
+/// How far a trip has come. Trips that run together leave together, and return together unless one
+/// fails: a service may use another one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum TripProgress {
+    Begun,
+    ReadyToLeave,
+    ReadyToReturn,
 }
 
 /// What the standby has shown.
@@ -59,8 +68,9 @@ enum TripStage {
 /// A trip. Its times count from the beginning of the whole drill.
 #[derive(Debug)]
 pub(super) struct DrillTrip {
-    index: usize,
-    target: String,
+    pub(super) index: usize,
+    pub(super) target: String,
+    pub(super) progress: TripProgress,
     limit: Duration,
     is_forced: bool,
     is_interrupted: bool,
@@ -77,11 +87,16 @@ pub(super) struct DrillTrip {
     serving: Option<Duration>,
 }
 
+fn void(why: Message) -> TripResult {
+    TripResult::Untried(why, msg!(refusal_see_status))
+}
+
 impl DrillTrip {
     pub(super) fn new(index: usize, target: &str, limit: Duration, is_forced: bool) -> DrillTrip {
         DrillTrip {
             index,
             target: target.to_owned(),
+            progress: TripProgress::Begun,
             limit,
             is_forced,
             is_interrupted: false,
@@ -104,13 +119,17 @@ impl DrillTrip {
     }
 
     fn enter(&mut self, stage: TripStage, now: Duration) {
+        if !matches!(stage, TripStage::Trying) {
+            self.progress = TripProgress::ReadyToReturn;
+        }
         (self.stage, self.since) = (stage, Some(now));
     }
 
-    /// Takes a new status. Returns the result when the trip is over.
+    /// Takes a new status, and the progress of the slowest other trip. Returns the result when the
+    /// trip is over.
     pub(super) fn advance(
         &mut self,
-        view: DrillView<'_>,
+        (view, others): (DrillView<'_>, TripProgress),
         actions: &mut Vec<DrillAction>,
     ) -> Option<TripResult> {
         let group = view.status.groups.get(self.index)?;
@@ -122,13 +141,17 @@ impl DrillTrip {
         let is_replaced = self.is_seen && group.health.drill.is_none() || group.stopped_by_hand;
         if is_moving && is_replaced {
             actions.push(DrillAction::Keep(self.index, None));
-            return Some(self.void(group, msg!(drill_replaced)));
+            return Some(void(msg!(drill_replaced)));
         }
         self.is_seen |= is_moving && group.health.drill.is_some();
         match self.stage.clone() {
-            TripStage::Preparing => self.prepare(view, group, waited, actions),
+            TripStage::Preparing => self.prepare((view, others), group, waited, actions),
             TripStage::Trying => {
                 let verdict = self.judge(view, group, waited)?;
+                self.progress = TripProgress::ReadyToReturn;
+                if matches!(verdict, TripVerdict::Served(_)) && others < self.progress {
+                    return None;
+                }
                 actions.push(DrillAction::Keep(self.index, Some(self.origin().to_owned())));
                 self.enter(TripStage::Returning(verdict), view.now);
                 None
@@ -139,26 +162,19 @@ impl DrillTrip {
         }
     }
 
-    fn void(&self, group: &GroupReport, why: Message) -> TripResult {
-        let text = msg!(drill_untried, group = group.name, node = self.target, why);
-        TripResult::Failed(text, msg!(refusal_see_status))
-    }
-
     fn prepare(
         &mut self,
-        view: DrillView<'_>,
+        (view, others): (DrillView<'_>, TripProgress),
         group: &GroupReport,
         waited: Duration,
         actions: &mut Vec<DrillAction>,
     ) -> Option<TripResult> {
         if self.is_interrupted {
-            return Some(self.void(group, msg!(drill_interrupted)));
+            return Some(void(msg!(drill_interrupted)));
         }
         if let Some(refusal) = refusal(view, (self.index, &self.target), self.is_forced) {
-            let text =
-                msg!(drill_untried, group = group.name, node = self.target, why = refusal.why);
             let is_final = !refusal.may_pass || waited >= PREPARATION;
-            return is_final.then_some(TripResult::Failed(text, refusal.fix));
+            return is_final.then_some(TripResult::Untried(refusal.why, refusal.fix));
         }
         // Only what has answered under this owner can judge the next one.
         let (health, owner) = (&group.health, group.owner.as_deref()?);
@@ -170,6 +186,9 @@ impl DrillTrip {
             || !health.confirmed_by.is_empty()
             || !health.unconfirmed_by.is_empty();
         if has_ports && has_checks || waited >= BASELINE {
+            self.progress = TripProgress::ReadyToLeave;
+        }
+        if self.progress.min(others) >= TripProgress::ReadyToLeave {
             (self.before, self.served_at) = (group.clone(), theirs.and_then(|it| it.served_at));
             actions.push(DrillAction::Keep(self.index, Some(self.target.clone())));
             self.enter(TripStage::Trying, view.now);
@@ -207,11 +226,7 @@ impl DrillTrip {
             && arrived.is_none_or(|at| view.now < at + TRACKING_GRACE);
         let is_serving = health.state == HealthState::Serving && !group.ports.awaited;
         let has_stopped_serving = self.serving.is_some() && !is_serving;
-        let has_given_up = !is_serving && self.complaint(view, target).is_some();
-        if health.state == HealthState::Failing && !is_catching_up
-            || has_stopped_serving
-            || has_given_up
-        {
+        if health.state == HealthState::Failing && !is_catching_up || has_stopped_serving {
             return Some(TripVerdict::Fault(DrillFault::Failing));
         } else if !is_serving {
             return (waited >= self.limit).then_some(TripVerdict::Fault(DrillFault::Slow));
@@ -279,7 +294,7 @@ impl DrillTrip {
                 self.enter(TripStage::Explaining(fault), view.now);
                 self.explain(view, (fault, Duration::ZERO), actions)
             }
-            TripVerdict::Void(why) => Some(self.void(group, why)),
+            TripVerdict::Void(why) => Some(void(why)),
             TripVerdict::Served(_) if !is_back => {
                 self.enter(TripStage::Stranded, view.now);
                 None

@@ -5,9 +5,9 @@ use latido_api::problems::ProblemKind;
 use latido_config::{NodeConfig, StateFile, name_hash};
 use latido_messages::{Message, msg, shell_words};
 use latido_node::run_dir::AGENT_LOCK;
+use latido_platform::thread::lock;
 use latido_resource::service_files::{
-    FILES_MAX, FileBaseline, FileChecksums, FileRoot, FileScan, FileScanner, FileVerdict,
-    RootSearch,
+    FILES_MAX, FileBaseline, FileChecksums, FileRoot, FileScan, FileVerdict, RootSearch,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
@@ -36,7 +36,6 @@ pub(crate) struct ServiceFileWatch {
     search: RootSearch,
     /// Apart from `scan`, because a scan may be discarded.
     roots: Vec<FileRoot>,
-    scanner: FileScanner,
     scan: FileScan,
     /// When the list of installed packages last changed.
     packages: Option<(i64, i64)>,
@@ -77,7 +76,6 @@ impl ServiceFileWatch {
             pending: BTreeMap::new(),
             search: RootSearch::default(),
             roots: Vec::new(),
-            scanner: FileScanner::default(),
             scan: FileScan::default(),
             packages: packages_stamp(),
             next_search: Instant::now(),
@@ -91,7 +89,10 @@ impl ServiceFileWatch {
     pub(crate) fn turn(&mut self, config: &NodeConfig, me: usize, facts: &Facts) {
         let (now, mut peers) = (Instant::now(), facts.trials.known().files.clone());
         let announced = peers.remove(&facts.node).unwrap_or_default();
-        if peers == self.heard && now < self.next_scan || is_applying() {
+        if is_applying() {
+            self.next_scan = now;
+            return;
+        } else if peers == self.heard && now < self.next_scan {
             return;
         }
         self.heard.clone_from(&peers);
@@ -100,7 +101,7 @@ impl ServiceFileWatch {
             (self.next_search, self.next_scan) = (now, now + INTERVAL);
             return;
         }
-        let scan = self.look(config, me);
+        let scan = self.look(config, me, facts);
         if is_applying() {
             self.next_scan = now;
             return;
@@ -128,7 +129,7 @@ impl ServiceFileWatch {
         }
     }
 
-    fn look(&mut self, config: &NodeConfig, me: usize) -> FileScan {
+    fn look(&mut self, config: &NodeConfig, me: usize, facts: &Facts) -> FileScan {
         let is_due = Instant::now() >= self.next_search;
         if is_due {
             (self.search, self.next_search) = (RootSearch::default(), Instant::now() + SEARCH);
@@ -136,7 +137,7 @@ impl ServiceFileWatch {
         if is_due || std::mem::take(&mut self.has_changed) {
             self.roots = self.search.roots(config, me, Vec::new());
         }
-        self.scanner.scan(config, self.roots.clone())
+        lock(&facts.trials.scanner).scan(config, self.roots.clone())
     }
 
     fn take(&mut self, scan: FileScan) {

@@ -73,7 +73,7 @@ impl FileScan {
 type InodeStamp = (u64, u64, i64, i64);
 
 /// The reader of the files. It reads one again only if it has changed.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct FileScanner(BTreeMap<String, (InodeStamp, u32)>);
 
 impl FileScanner {

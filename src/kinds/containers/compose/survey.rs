@@ -35,6 +35,8 @@ pub struct ComposeSurvey {
     pub(crate) running: Vec<ImageNote>,
     /// The TCP ports that it publishes.
     pub ports: Vec<std::net::SocketAddr>,
+    /// Whether the firewall has the chains in which Docker publishes them.
+    pub(crate) has_chains: Option<bool>,
 }
 
 /// Inspects resources. It remembers their files, because Compose takes seconds on a small machine.
@@ -82,6 +84,8 @@ impl ComposeSurveyor {
                 survey.running.push(note);
             }
             survey.add_services(&tools, (compose, &project), &moving)?;
+            let publishes = project.services.iter().any(|it| it.settings["ports"].is_array());
+            survey.has_chains = publishes.then(|| tools.has_chains()).flatten();
             survey.obstacles.extend(outdated_compose(&tools, &project));
             survey.obstacles.extend(self.place(config, place).obstacles(&tools, &project));
             Ok(())

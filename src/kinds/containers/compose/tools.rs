@@ -98,6 +98,13 @@ impl ContainerTools {
         self.output(&program, arguments, Path::new("/"))
     }
 
+    /// Whether the firewall has Docker's chain for ports. Docker creates it only when it starts.
+    pub(super) fn has_chains(&self) -> Option<bool> {
+        let program = find("iptables").filter(|_| self.engine == ContainerEngine::Docker)?;
+        let rules = self.output(&program, &["-w", "-t", "nat", "-S"], Path::new("/")).ok()?;
+        Some(rules.lines().any(|line| line == "-N DOCKER"))
+    }
+
     /// The description of each container or image in `names`, in their order.
     pub(super) fn inspect(&self, kind: &str, names: &[&str]) -> Result<Vec<Value>, Message> {
         if names.is_empty() {

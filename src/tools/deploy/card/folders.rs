@@ -27,6 +27,8 @@ pub struct FolderOptions {
     pub serial: Option<Vec<(String, String)>>,
     /// Programs, or the directories of releases or builds.
     pub programs: Vec<PathBuf>,
+    /// Write no schedule that tries an untried standby.
+    pub no_drill: bool,
 }
 
 /// Writes the folders into the current directory, and returns the closing message.
@@ -59,6 +61,7 @@ pub fn new_folders(args: &FolderOptions) -> Result<String, String> {
             ),
         });
     }
+    lines.extend((!args.no_drill).then(|| latido_messages::msg!(pair_nightly_drill).into()));
     let names = Vec::from_iter(folder.programs.iter().map(|it| &it.0[PROGRAM_PREFIX.len()..]));
     Ok(format!(
         "wrote {}/ and {}/, with programs for {}\n  {}\n  Both folders contain a key, which the \
@@ -172,6 +175,7 @@ fn config(args: &FolderOptions, here: Option<usize>) -> Result<String, String> {
         address: &args.address,
         interface: &interface,
         page: cfg!(feature = "web"),
+        drill: !args.no_drill,
     };
     Ok(template.text())
 }

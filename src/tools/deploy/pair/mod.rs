@@ -34,6 +34,8 @@ pub struct PairOptions {
     pub program: Vec<PathBuf>,
     /// Do not send test frames to serial ports; use this if a UPS or another device is attached.
     pub no_serial: bool,
+    /// Write no schedule that tries an untried standby.
+    pub no_drill: bool,
     /// Find the links and show the plan, but change nothing.
     pub dry_run: bool,
     /// Do not ask for confirmation.

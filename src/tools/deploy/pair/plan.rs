@@ -373,6 +373,7 @@ impl<'a> PairPlan<'a> {
                 let text = self.config.text();
                 let shown = latido_config::FileSecrets::of(&text).hide(&text);
                 progress(format_args!("\n{LATIDO_TOML}:\n\n{shown}"));
+                text.contains("\n[drill]").then(|| say(msg!(pair_nightly_drill)));
             }
             Some(member) => {
                 let diff = member.diff(LATIDO_TOML, &self.config)?;
@@ -426,6 +427,7 @@ fn new_config(
         address: &address,
         interface: &discovery::for_both(machines, [&lan[0].name, &lan[1].name]),
         page: cfg!(feature = "web"),
+        drill: !args.no_drill,
     };
     Ok(FileContents::new(&template.text(), 0o600))
 }

@@ -193,7 +193,8 @@ mod tests {
     fn an_edit_after_an_interrupted_change_stays() {
         let (dir, _) = changed();
         fs::write(dir.join("real"), "edited").expect("written");
-        let later = std::time::SystemTime::now() + std::time::Duration::from_secs(1);
+        let later = dir.join("real").metadata().and_then(|it| it.modified()).expect("a time");
+        let later = later + std::time::Duration::from_secs(1);
         fs::File::open(dir.join("real")).and_then(|it| it.set_modified(later)).expect("set");
         assert_eq!(undo_interrupted(&dir.join("link")).expect("looked"), None);
         assert_eq!(state(&dir), ("edited".into(), 3));

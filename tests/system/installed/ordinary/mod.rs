@@ -1,6 +1,7 @@
 //! The tutorial's pair on the bad days of an ordinary network.
 mod administrator;
 mod days;
+mod decay;
 mod firewalls;
 mod health;
 mod managers;

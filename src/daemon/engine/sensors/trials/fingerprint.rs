@@ -1,37 +1,68 @@
 //! The fingerprint of what a group would start with on this node.
+use crate::state::trials::files::SharedScanner;
 use latido_config::name_hash;
+use latido_platform::clock;
+use latido_platform::process_list::ListedProcess;
 use latido_resource::ResourceDefinition;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::Read;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// Of a longer file, such as a compiled program, the rest counts only by its length.
 const READ_MAX: u64 = 1 << 20;
 /// The hash of a resource that has none of its files.
 const MISSING: u32 = 0;
 
-/// A hash of each part: the configuration, the files of each resource, and each image.
+const BOOT_PART: &str = "boot";
+/// The prefix of the parts that are a service's files.
+const FILES_PART: &str = "files ";
+
+/// A hash of this boot. A container's keeps the kernel's id, but has a new first process.
+static BOOT: LazyLock<u32> = LazyLock::new(|| {
+    let init = ListedProcess::of(1).map(|it| it.started.micros());
+    name_hash(&format!("{:?} {init:?}", clock::boot().ok()))
+});
+
+/// What has become of a trial.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TrialAge {
+    Current,
+    BeforeBoot,
+    Outdated,
+}
+
+/// A hash of each part: the boot, the configuration, the definition of each resource, the
+/// services' files and packages, and each image.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct GroupFingerprint(BTreeMap<String, u32>);
 
 impl GroupFingerprint {
-    /// Whether nothing has changed since `earlier`. A part that one of them could not see, such as
-    /// an image while Docker starts, is not compared.
-    pub(super) fn matches(&self, earlier: &GroupFingerprint) -> bool {
-        !earlier.0.is_empty() && self.changes(earlier).next().is_none()
+    /// What has changed since `earlier`. A part that one of them could not see, such as an image
+    /// while Docker starts, is not compared. A service that `has_run` may write its own files.
+    pub(super) fn age_of(&self, earlier: &GroupFingerprint, has_run: bool) -> TrialAge {
+        let counts = |part: &&String| !has_run || !part.starts_with(FILES_PART);
+        match &Vec::from_iter(self.changes(earlier).map(|it| it.0).filter(counts))[..] {
+            [] if !earlier.0.is_empty() => TrialAge::Current,
+            [part] if *part == BOOT_PART => TrialAge::BeforeBoot,
+            _ => TrialAge::Outdated,
+        }
     }
 
     /// Whether all files of some resource have vanished since `earlier`.
     pub(super) fn has_lost_files(&self, earlier: &GroupFingerprint) -> bool {
-        self.changes(earlier).any(|hash| hash == MISSING)
+        self.changes(earlier).any(|(_, hash)| *hash == MISSING)
     }
 
-    fn changes(&self, earlier: &GroupFingerprint) -> impl Iterator<Item = u32> {
-        let differs =
-            |(part, hash): &(&String, &u32)| earlier.0.get(*part).is_some_and(|it| it != *hash);
-        self.0.iter().filter(differs).map(|(_, hash)| *hash)
+    fn changes(&self, earlier: &GroupFingerprint) -> impl Iterator<Item = (&String, &u32)> {
+        self.0.iter().filter(|(part, hash)| earlier.0.get(*part).is_some_and(|it| it != *hash))
+    }
+
+    /// Drops the services' files, so that [`Self::complete`] takes them as they are.
+    pub(super) fn forget_files(&mut self) {
+        self.0.retain(|part, _| !part.starts_with(FILES_PART));
     }
 
     /// Adds the parts that have become visible.
@@ -55,7 +86,8 @@ impl FileHashes {
         definitions: &[ResourceDefinition],
         images: &[(u32, u32)],
     ) -> GroupFingerprint {
-        let mut parts = BTreeMap::from([("configuration".to_owned(), configuration)]);
+        let parts = [("configuration", configuration), (BOOT_PART, *BOOT)];
+        let mut parts = BTreeMap::from(parts.map(|(part, hash)| (part.to_owned(), hash)));
         for definition in definitions {
             let files = definition.files();
             let hashes = Vec::from_iter(files.iter().filter_map(|file| self.hash(file)));
@@ -64,6 +96,18 @@ impl FileHashes {
         }
         parts.extend(images.iter().map(|(key, hash)| (format!("image {key:08x}"), *hash)));
         GroupFingerprint(parts)
+    }
+
+    /// Adds the files and packages of a group's services.
+    pub(super) fn add_services(&mut self, to: &mut GroupFingerprint, of: (&SharedScanner, &str)) {
+        let (scanner, group) = of;
+        to.0.extend(scanner.of(group).map(|it| (format!("{FILES_PART}{}", it.0.path), it.1)));
+        for release in scanner.releases(group) {
+            let name = release.split(' ').next().unwrap_or_default();
+            // It changes with every revision, and stays when the same one is installed again.
+            let sums = self.hash(format!("/var/lib/dpkg/info/{name}.md5sums").as_ref());
+            to.0.extend(sums.map(|hash| (format!("package {name}"), hash)));
+        }
     }
 
     fn hash(&mut self, path: &Path) -> Option<u32> {
@@ -87,6 +131,12 @@ impl FileHashes {
 mod tests {
     use super::*;
     use latido_config::{Failback, GroupConfig, Resource, ResourceSpec};
+
+    impl GroupFingerprint {
+        fn matches(&self, earlier: &GroupFingerprint) -> bool {
+            self.age_of(earlier, false) == TrialAge::Current
+        }
+    }
 
     #[test]
     fn only_a_change_of_content_makes_a_group_untried() {

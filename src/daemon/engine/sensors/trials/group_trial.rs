@@ -1,12 +1,13 @@
 //! One group on this node: whether it has served here, with what, and why it has failed in a drill.
-use super::fingerprint::{FileHashes, GroupFingerprint};
-use super::hopeless::{LOADING, is_hopeless};
+use super::arrival::GroupArrival;
+use super::fingerprint::{FileHashes, GroupFingerprint, TrialAge};
 use super::listeners::PortRules;
+use super::needs::{NeedsContext, NeedsWatch};
 use super::port_watch::{PortContext, PortWatch};
 use super::records::GroupRecord;
 use crate::state::facts::Facts;
 use crate::state::trials::board::KnownTrials;
-use crate::state::trials::bulletin::{GroupBulletin, shortened};
+use crate::state::trials::bulletin::{GroupBulletin, TrialDetails, shortened};
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::health::HealthState;
@@ -17,7 +18,9 @@ use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::io::Phase;
 use latido_core::observations::Observation;
 use latido_driver::state::Observer;
+use latido_messages::Message;
 use latido_platform::clock;
+use latido_platform::thread::lock;
 use latido_resource::ResourceDefinition;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -41,6 +44,9 @@ pub(super) enum TrialPace {
     Arriving,
 }
 
+/// What a turn uses to look at this machine.
+type TrialTools<'a, 'b> = (&'a NodeConfig, &'b mut FileHashes, &'a Facts);
+
 /// The trial of a group that this node may run.
 pub(super) struct GroupTrial {
     pub(super) index: usize,
@@ -48,12 +54,21 @@ pub(super) struct GroupTrial {
     pub(super) record: GroupRecord,
     configuration: u32,
     rules: PortRules,
-    has_data: bool,
+    pub(super) has_data: bool,
+    /// Something is configured that shows whether its services work.
+    has_judge: bool,
     definitions: Vec<ResourceDefinition>,
     packages: Vec<(String, String)>,
+    releases: Option<u32>,
     now: GroupFingerprint,
     /// The term in which the group runs somewhere, and since when this node has known of it.
     term: Option<((u32, String), Instant)>,
+    /// The last owner and when it was last seen, if that is another node.
+    origin: Option<(String, latido_core::time::Instant)>,
+    arrival: Option<GroupArrival>,
+    /// The group has served here, and has not stopped since.
+    has_run: bool,
+    needs: NeedsWatch,
     ports: PortWatch,
     /// The starts of its resources that `record` is about, during this term.
     recorded_runs: Option<Vec<u64>>,
@@ -67,8 +82,6 @@ pub(super) struct GroupTrial {
     complaint: Option<String>,
     /// The time of the last failure that was quoted, and the same before the present trial.
     quoted_at: [Option<latido_core::time::Instant>; 2],
-    /// The drill need not wait any longer for the group to serve here.
-    is_hopeless: bool,
 }
 
 impl GroupTrial {
@@ -77,6 +90,7 @@ impl GroupTrial {
         let configuration = config.fingerprint(&group);
         if std::mem::replace(&mut record.learnt_with, configuration) != configuration {
             record.learnt.ports.clear();
+            record.needs.clear();
         }
         let is_storage = |kind: &ResourceSpec| {
             matches!(kind, ResourceSpec::Mount(_))
@@ -84,6 +98,9 @@ impl GroupTrial {
         };
         GroupTrial {
             index,
+            has_judge: !group.tracks.is_empty()
+                || group.resources.iter().any(|it| !it.checks.is_empty())
+                || group.notify.is_empty() && !group.resources.iter().any(|it| it.ends_by_kill()),
             has_data: config.syncs.iter().any(|sync| sync.group == group.name)
                 || group.resources.iter().any(|resource| is_storage(&resource.kind)),
             rules: PortRules::of(&group),
@@ -92,8 +109,13 @@ impl GroupTrial {
             configuration,
             definitions: Vec::new(),
             packages: Vec::new(),
+            releases: None,
             now: GroupFingerprint::default(),
             term: None,
+            origin: None,
+            arrival: None,
+            has_run: false,
+            needs: NeedsWatch::default(),
             ports: PortWatch::new(),
             recorded_runs: None,
             undrilled_at: clock::now(),
@@ -102,7 +124,6 @@ impl GroupTrial {
             arrived_at: None,
             complaint: None,
             quoted_at: [None; 2],
-            is_hopeless: false,
         }
     }
 
@@ -125,6 +146,52 @@ impl GroupTrial {
     pub(super) fn inspect(&mut self, files: &mut FileHashes, facts: &Facts) {
         let images = facts.kinds.findings(self.index).parts;
         self.now = files.fingerprint(self.configuration, &self.definitions, &images);
+        let (scanner, name) = (lock(&facts.trials.scanner), &*self.config.name);
+        files.add_services(&mut self.now, (&scanner, name));
+        let releases = scanner.releases(name);
+        self.releases = (!releases.is_empty()).then(|| name_hash(&format!("{releases:?}")));
+        if self.record.served_at.is_some() {
+            self.record.served_with.complete(&self.now);
+        }
+    }
+
+    /// Like [`Self::inspect`], with the services' files as they are now.
+    fn inspect_all(&mut self, (config, files, facts): TrialTools<'_, '_>) {
+        lock(&facts.trials.scanner).refresh(config, &self.config.name);
+        self.inspect(files, facts);
+    }
+
+    /// Holds back a failback until the first status, if this machine seems to lack something.
+    pub(super) fn hold_failback(&self, facts: &Facts) {
+        let cx = NeedsContext { index: self.index, group: &self.config, definitions: &[], facts };
+        cx.hold_failback(&self.record.needs);
+    }
+
+    /// Learns what the group needs, or compares this machine with that.
+    fn follow_needs(&mut self, group: &GroupReport, known: &KnownTrials, facts: &Facts) {
+        let (index, definitions, needs) = (self.index, &self.definitions, &mut self.record.needs);
+        let cx = NeedsContext { index, group: &self.config, definitions, facts };
+        let owner = group.owner.as_ref().filter(|it| **it != facts.node);
+        if let Some(theirs) = owner.and_then(|it| known.of(it, &group.name)) {
+            needs.clone_from(&theirs.details.needs);
+        } else if self.recorded_runs.is_some() && group.health.state == HealthState::Serving {
+            self.needs.as_owner(cx, needs);
+        }
+        self.needs.compare(cx, Some(&*needs).filter(|_| group.local == Phase::Stopped));
+    }
+
+    /// Judges the group while it has only just come from another node. Returns why it has failed.
+    fn follow_arrival(&mut self, group: &GroupReport, facts: &Facts) -> Option<Message> {
+        let is_here = self.term.as_ref().is_some_and(|((_, owner), _)| *owner == facts.node);
+        if !is_here {
+            let owner = group.owner.clone().filter(|it| *it != facts.node);
+            self.origin = owner.map(|it| (it, clock::now())).or(self.origin.take());
+            self.arrival = None;
+        } else if let Some((origin, at)) = self.origin.take() {
+            self.arrival = Some(GroupArrival::new(origin, at));
+        }
+        self.arrival.take_if(|it| it.has_passed(self.recorded_runs.is_some()));
+        self.arrival.as_ref()?.failure((&self.config, group), &facts.resource_board.of(self.index))
     }
 
     /// Follows the group's state in the status. `delay`: how long a peer's bulletin travels.
@@ -132,7 +199,7 @@ impl GroupTrial {
         &mut self,
         group: &GroupReport,
         (known, delay): (&KnownTrials, Duration),
-        (files, facts): (&mut FileHashes, &Facts),
+        (config, files, facts): TrialTools<'_, '_>,
     ) -> TrialPace {
         let owner = group.owner.as_deref().filter(|_| group.state == Phase::Running);
         let term = owner.map(|_| (group.term.count, group.term.node.clone()));
@@ -165,28 +232,34 @@ impl GroupTrial {
         let has_ports = owner.is_none_or(|owner| learnt.owner == name_hash(owner));
         let warning = self.ports.warning(cx);
         let is_proven = has_ports && warning.is_none();
+        let mut failures = self.ports.failures.clone();
+        failures.extend(self.follow_arrival(group, facts));
         // The probes take time, and a late failure would count against the next owner.
         if facts.resource_board.has_stopped(self.index) {
-            self.ports.failures.clear();
+            (self.ports.failures, failures) = Default::default();
         }
-        self.publish(facts, warning);
+        let is_proven = is_proven && failures.is_empty();
+        self.publish(facts, failures, warning);
         self.follow_drill(group, facts);
-        self.follow_service(group, (is_here, is_proven), (files, facts));
+        self.follow_service(group, (is_here, is_proven), (config, files, facts));
+        self.follow_needs(group, known, facts);
         let is_learning = is_here && self.ports.open().is_none();
         let is_open = !has_ports || is_here && self.recorded_runs.is_none() || is_learning;
         match &self.term {
             Some((_, since)) if is_open && since.elapsed() < ARRIVAL => TrialPace::Arriving,
             _ if group.health.drill.is_some() => TrialPace::Arriving,
-            _ if is_open || self.drilled_at.is_some() => TrialPace::Waiting,
+            _ if is_open || self.drilled_at.is_some() || self.arrival.is_some() => {
+                TrialPace::Waiting
+            }
             _ => TrialPace::Settled,
         }
     }
 
-    fn publish(&self, facts: &Facts, warning: Option<latido_messages::Message>) {
-        let (what, failures) = (Observation::FailsFromOutside, &self.ports.failures);
-        if facts.obstacles.by(self.index, what, Observer::Ports) != *failures {
+    fn publish(&self, facts: &Facts, failures: Vec<Message>, warning: Option<Message>) {
+        let what = Observation::FailsFromOutside;
+        if facts.obstacles.by(self.index, what, Observer::Ports) != failures {
             failures.iter().for_each(|why| log_event(Level::Error, &self.config.name, why));
-            facts.obstacles.set(self.index, (what, Observer::Ports), failures.clone());
+            facts.obstacles.set(self.index, (what, Observer::Ports), failures);
         }
         let before = match warning.clone() {
             Some(warning) => facts.trials.known().warnings.insert(self.index, warning),
@@ -202,8 +275,12 @@ impl GroupTrial {
         &mut self,
         group: &GroupReport,
         (is_here, is_proven): (bool, bool),
-        (files, facts): (&mut FileHashes, &Facts),
+        (config, files, facts): TrialTools<'_, '_>,
     ) {
+        if group.local == Phase::Stopped && std::mem::take(&mut self.has_run) {
+            self.record.served_with.forget_files();
+            self.inspect_all((config, files, facts));
+        }
         let health = &group.health;
         let is_failing = health.state == HealthState::Failing
             && !NOT_ITS_FAULT.contains(&health.reason.as_str());
@@ -219,14 +296,17 @@ impl GroupTrial {
             && outside.is_none_or(|it| it.is_proven(self.index, health));
         let runs = Vec::from_iter(group.resources.iter().map(|resource| resource.run));
         if is_here && is_served && self.recorded_runs.as_ref() != Some(&runs) {
-            self.inspect(files, facts);
+            self.inspect_all((config, files, facts));
+            self.needs.note_start();
+            (self.has_run, self.record.is_only_started) = (true, !self.has_judge);
             let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
             // The time also tells one record from the last, whatever the clock says.
             let is_same = self.record.served_at == Some(now);
             self.record.served_at = Some(now + u64::from(is_same));
             (self.record.served_with, self.recorded_runs) = (self.now.clone(), Some(runs));
-        } else if self.recorded_runs.is_some() {
-            self.record.served_with.complete(&self.now);
+        }
+        if self.recorded_runs.is_some() {
+            self.record.is_only_started &= self.record.learnt.ports.is_empty();
         }
     }
 
@@ -234,7 +314,6 @@ impl GroupTrial {
     fn follow_drill(&mut self, group: &GroupReport, facts: &Facts) {
         let is_target = group.health.drill.as_ref() == Some(&facts.node);
         let was_target = std::mem::replace(&mut self.is_target, is_target);
-        self.is_hopeless = false;
         if group.health.drill.is_none() {
             (self.undrilled_at, self.arrived_at) = (clock::now(), None);
             if self.drilled_at.take_if(|at| at.elapsed() >= COMPLAINT_LASTS).is_some() {
@@ -274,28 +353,19 @@ impl GroupTrial {
         if let Some(text) = failed.or_else(outside).or_else(check) {
             self.complaint = Some(shortened(&text));
         }
-        let has_loaded = self.term.as_ref().is_some_and(|(_, since)| since.elapsed() >= LOADING);
-        if has_loaded && group.local == Phase::Running && group.health.state != HealthState::Serving
-        {
-            let mut all = self.config.resources.iter().zip(&known).flat_map(|(resource, known)| {
-                resource.checks.iter().zip(known.checks.iter().zip(&known.check_details))
-            });
-            self.is_hopeless =
-                all.any(|(check, ((_, ok), it))| !ok && is_hopeless(check, &it.message));
-        }
     }
 
     /// This node's entry, without the failures of its drills.
     pub(super) fn entry(&self, group: Option<&GroupReport>, facts: &Facts) -> GroupBulletin {
         let GroupRecord { served_at, served_with, learnt, .. } = &self.record;
         // The reason would only delay the confirmation of a start that may still succeed.
-        let is_over =
-            |it: &&GroupReport| self.is_hopeless || it.health.drill.as_ref() != Some(&facts.node);
+        let is_over = |it: &&GroupReport| it.health.drill.as_ref() != Some(&facts.node);
+        let age = served_at.map(|_| self.now.age_of(served_with, self.has_run));
         let term = group.filter(is_over).map(|group| group.term.count);
         GroupBulletin {
             name: name_hash(&self.config.name),
             served_at: *served_at,
-            is_tried: served_at.is_some() && self.now.matches(served_with),
+            is_tried: age == Some(TrialAge::Current),
             cannot_restart: self.recorded_runs.is_some()
                 && (self.now.has_lost_files(served_with)
                     || facts.kinds.findings(self.index).would_not_start),
@@ -304,6 +374,13 @@ impl GroupTrial {
             packages: self.packages.clone(),
             complaint: term.zip(self.complaint.clone()),
             failures: Vec::new(),
+            details: TrialDetails {
+                has_booted: age == Some(TrialAge::BeforeBoot),
+                is_only_started: self.record.is_only_started,
+                releases: self.releases,
+                needs: self.record.needs.clone(),
+                lack: self.needs.lack.clone(),
+            },
         }
     }
 }

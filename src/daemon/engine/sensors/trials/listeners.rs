@@ -9,9 +9,9 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 
 /// The most ports of a group; the lowest are kept.
-const PORTS_MAX: usize = 8;
+pub(super) const PORTS_MAX: usize = 8;
 /// From here on, the kernel hands out ports at random, so they differ between nodes.
-const EPHEMERAL: u16 = 32_768;
+pub(super) const EPHEMERAL: u16 = 32_768;
 /// The interval between searches among processes and connections, while no listener changes.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(30);
 

@@ -2,10 +2,11 @@
 //! learns the clients' ports, and exchanges both with the peers.
 //!
 #![cfg_attr(doc, doc = include_str!("design.md"))]
+mod arrival;
 mod fingerprint;
 mod group_trial;
-mod hopeless;
 mod listeners;
+mod needs;
 mod notify_waits;
 mod port_watch;
 mod records;
@@ -76,12 +77,19 @@ pub(crate) fn start(
     let listed = config.groups.iter().enumerate().filter(|(_, it)| it.prefer.contains(&me));
     let groups =
         Vec::from_iter(listed.map(|(at, it)| GroupTrial::new(config, at, saved(&it.name))));
+    groups.iter().for_each(|group| group.hold_failback(facts));
     let mut known = facts.trials.known();
+    known.refusals.clone_from(&file.saved().refusals);
     known.me.clone_from(&facts.node);
     known.addresses = vec![Vec::new(); config.groups.len()];
     for group in &groups {
         known.addresses[group.index] = group.addresses().to_vec();
         *known.own(&group.config.name) = group.entry(None, facts);
+        if let Some(id) = GroupId::new(group.index) {
+            let is_plain = group.config.notify.is_empty() && group.config.needs.is_empty();
+            known.with_data.set(id, group.has_data);
+            known.independent.set(id, is_plain && !group.has_data);
+        }
     }
     for (id, group) in GroupId::all().zip(&config.groups) {
         known.notifying.set(id, !group.notify.is_empty());
@@ -164,8 +172,11 @@ impl TrialThread {
         let mut pace = if is_busy { TrialPace::Arriving } else { TrialPace::Settled };
         for trial in &mut self.groups {
             if let Some(group) = status.groups.get(trial.index) {
-                pace =
-                    pace.max(trial.follow(group, (&known, delay), (&mut self.files, &self.facts)));
+                pace = pace.max(trial.follow(
+                    group,
+                    (&known, delay),
+                    (&self.config, &mut self.files, &self.facts),
+                ));
             }
         }
         self.replacement.follow(&self.groups, Some(&status), &self.facts);
@@ -174,7 +185,7 @@ impl TrialThread {
         }
         self.announce(&status);
         let schedule = self.config.drill.as_ref();
-        crate::drills::start_if_due(schedule, &mut self.last_drill, &status, &self.facts.engine);
+        crate::drills::start_if_due(schedule, &mut self.last_drill, &status, &self.facts);
         self.save();
         self.status = Some(status);
         pace
@@ -228,6 +239,12 @@ impl TrialThread {
             });
             known.own(&group.name).failures = failures;
         }
+        let NodeConfig { drill, groups, nodes, .. } = &self.config;
+        known.review_refusals(|it| {
+            drill.is_none()
+                || !nodes.contains(&it.node)
+                || groups.iter().all(|g| g.name != it.group)
+        });
         let groups = known.bulletins.get(&known.me).map_or(&[][..], Vec::as_slice);
         let files = known.files.get(&known.me).cloned().unwrap_or_default();
         let pieces = bulletin::encode(groups, &files);
@@ -255,6 +272,7 @@ impl TrialThread {
             let record = records.groups.entry(group.name.clone()).or_default();
             record.failures.clone_from(&known.own(&group.name).failures);
         }
+        records.refusals.clone_from(&known.refusals);
         drop(known);
         self.file.save(records, &self.facts.defects);
     }

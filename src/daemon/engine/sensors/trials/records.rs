@@ -1,7 +1,9 @@
 //! The state file of the trials, which outlives a boot. It changes only when a group has moved or
 //! changed.
 use super::fingerprint::GroupFingerprint;
+use crate::state::trials::board::ScheduleRefusal;
 use crate::state::trials::bulletin::DrillFailure;
+use crate::state::trials::needs::MachineNeed;
 use crate::state::trials::ports::LearntPorts;
 use latido_api::Level;
 use latido_api::event_log::log_event;
@@ -22,6 +24,7 @@ pub(super) struct TrialRecords {
     pub(super) owner_only: BTreeSet<String>,
     /// When the last scheduled drill was due, in minutes since 1970.
     pub(super) last_drill: u64,
+    pub(super) refusals: Vec<ScheduleRefusal>,
 }
 
 /// What this node remembers of one group.
@@ -31,8 +34,11 @@ pub(super) struct GroupRecord {
     /// When it last began to serve here, in seconds since 1970. `None` if it has failed here since.
     pub(super) served_at: Option<u64>,
     pub(super) served_with: GroupFingerprint,
+    /// No check and no port could judge it then.
+    pub(super) is_only_started: bool,
+    pub(super) needs: BTreeSet<MachineNeed>,
     pub(super) learnt: LearntPorts,
-    /// The fingerprint of the configuration under which the ports were learnt.
+    /// The fingerprint of the configuration under which the ports and needs were learnt.
     pub(super) learnt_with: u32,
     pub(super) failures: Vec<DrillFailure>,
 }

@@ -1,11 +1,14 @@
 //! The trials of all nodes, shared by their thread, the event loop and the control socket's server.
 use super::bulletin::BulletinPiece;
 use super::bulletin::{BulletinInbox, DrillFailure, FileBulletin, GroupBulletin};
+use super::files::SharedScanner;
 use crate::state::doorbell::Doorbell;
 use latido_config::name_hash;
 use latido_core::id::{GroupId, GroupSet, NodeId};
 use latido_core::limits::VOTERS_MAX;
+use latido_messages::Message;
 use latido_platform::thread::lock;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -23,9 +26,26 @@ pub(crate) struct KnownTrials {
     /// The floating addresses of each group, to which ports refer.
     pub(crate) addresses: Vec<Vec<IpAddr>>,
     /// For each group that runs here: its ports that no standby reaches any more.
-    pub(crate) warnings: BTreeMap<usize, latido_messages::Message>,
+    pub(crate) warnings: BTreeMap<usize, Message>,
     /// The groups that have notify programs.
     pub(crate) notifying: GroupSet,
+    /// The groups that have data.
+    pub(crate) with_data: GroupSet,
+    /// The groups that a drill may move together with others.
+    pub(crate) independent: GroupSet,
+    /// The scheduled drills that this node could not run, by group and standby.
+    pub(crate) refusals: Vec<ScheduleRefusal>,
+}
+
+/// The refusals in a row of one scheduled trip.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ScheduleRefusal {
+    pub(crate) group: String,
+    pub(crate) node: String,
+    /// That node's `served_at` then. Another one ends the row.
+    pub(crate) served_at: Option<u64>,
+    pub(crate) count: u32,
+    pub(crate) why: Message,
 }
 
 impl KnownTrials {
@@ -49,6 +69,27 @@ impl KnownTrials {
         served_at.is_some() && served_at != failure.served_at
     }
 
+    /// Counts a scheduled trip that has not tried its standby.
+    pub(crate) fn note_refusal(&mut self, group: String, node: String, why: Message) {
+        let earlier =
+            self.refusals.extract_if(.., |it| it.group == group && it.node == node).last();
+        let known = earlier.as_ref().and_then(|it| it.served_at);
+        let served_at = self.of(&node, &group).map_or(known, |it| it.served_at);
+        let count = earlier.map_or(1, |it| it.count.saturating_add(1));
+        self.refusals.push(ScheduleRefusal { group, node, served_at, count, why });
+    }
+
+    /// Forgets the refusals whose standby has been tried since, and those that `is_gone`.
+    pub(crate) fn review_refusals(&mut self, is_gone: impl Fn(&ScheduleRefusal) -> bool) {
+        let mut all = std::mem::take(&mut self.refusals);
+        all.retain(|it| {
+            let has_served = |entry: &GroupBulletin| entry.served_at != it.served_at;
+            let is_over = self.of(&it.node, &it.group).is_some_and(has_served);
+            !is_over && !is_gone(it) && self.failure(&it.node, &it.group).is_none()
+        });
+        self.refusals = all;
+    }
+
     /// The failure of the last drill on `node`, with the node that ran it.
     pub(crate) fn failure(&self, node: &str, group: &str) -> Option<(&String, &DrillFailure)> {
         let by = |driver| Some((driver, &self.of(String::as_str(driver), group)?.failures));
@@ -66,6 +107,7 @@ pub struct TrialBoard {
     /// The groups that this node has just given up, and whose notify programs must now run.
     released: AtomicU32,
     pub(crate) bell: Doorbell,
+    pub(crate) scanner: Mutex<SharedScanner>,
 }
 
 impl TrialBoard {

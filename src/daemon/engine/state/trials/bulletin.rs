@@ -1,4 +1,5 @@
 //! The bulletin in which a node tells its peers about its trials, and the reassembly of theirs.
+use super::needs::{MachineNeed, StandbyLack};
 use super::ports::{ClientPort, LearntPorts};
 use latido_config::name_hash;
 use latido_resource::service_files::FileChecksums;
@@ -12,7 +13,7 @@ const LEN_MAX: usize = PIECE_LEN * PIECES_MAX;
 /// The longest text, in bytes. It takes a heartbeat for each piece.
 const TEXT_MAX: usize = 320;
 
-/// One node's entry for one group. A later release may append fields.
+/// One node's entry for one group.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct GroupBulletin {
     /// The hash of the group's name.
@@ -32,6 +33,39 @@ pub(crate) struct GroupBulletin {
     pub(crate) complaint: Option<(u32, String)>,
     /// The failures of the drills that this node has run.
     pub(crate) failures: Vec<DrillFailure>,
+    /// It follows the other fields, unless it has only default values.
+    #[serde(skip)]
+    pub(crate) details: TrialDetails,
+}
+
+/// The part of an entry that is left out when it is empty, or the bulletin is too long. A later
+/// release may append fields.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct TrialDetails {
+    /// It would be tried, had it not booted since.
+    pub(crate) has_booted: bool,
+    /// Nothing could judge its trial.
+    pub(crate) is_only_started: bool,
+    /// A hash of the releases of the group's packages.
+    pub(crate) releases: Option<u32>,
+    /// What the group has last been seen to use on an owner.
+    pub(crate) needs: BTreeSet<MachineNeed>,
+    pub(crate) lack: Option<StandbyLack>,
+}
+
+impl GroupBulletin {
+    fn encode(&self) -> Option<Vec<u8>> {
+        let bytes = postcard::to_extend(self, Vec::new()).ok()?;
+        match self.details == TrialDetails::default() {
+            true => Some(bytes),
+            false => postcard::to_extend(&self.details, bytes).ok(),
+        }
+    }
+
+    fn decode(bytes: &[u8]) -> Option<GroupBulletin> {
+        let (entry, rest) = postcard::take_from_bytes(bytes).ok()?;
+        Some(GroupBulletin { details: postcard::from_bytes(rest).unwrap_or_default(), ..entry })
+    }
 }
 
 /// What a node says of its services' files. It follows the groups' entries, unless it is empty.
@@ -105,19 +139,25 @@ pub(crate) struct BulletinPiece {
     bytes: [u8; PIECE_LEN],
 }
 
-/// Cuts a bulletin into pieces. If it is too long, its files go first, then its texts, and then
-/// its last groups.
+/// Cuts a bulletin into pieces. If it is too long, its files go first, then its texts, then the
+/// details of its last groups, and then those groups.
 pub(crate) fn encode(groups: &[GroupBulletin], files: &FileBulletin) -> Vec<BulletinPiece> {
     let pack = |groups: &[GroupBulletin]| {
-        let entries = groups.iter().filter_map(|it| postcard::to_extend(it, Vec::new()).ok());
+        let entries = groups.iter().filter_map(GroupBulletin::encode);
         postcard::to_extend(&Vec::<Vec<u8>>::from_iter(entries), Vec::new()).unwrap_or_default()
     };
     let (mut groups, mut bytes) = (groups.to_vec(), pack(groups));
     while bytes.len() > LEN_MAX {
         let mut failures = groups.iter_mut().flat_map(|it| &mut it.failures);
-        match failures.find(|it| !it.detail.is_empty()) {
-            Some(failure) => failure.detail.clear(),
-            None => drop(groups.pop()),
+        if let Some(failure) = failures.find(|it| !it.detail.is_empty()) {
+            failure.detail.clear();
+        } else if let Some(it) = groups.iter_mut().rfind(|it| it.details != TrialDetails::default())
+        {
+            // Without its details, a doubtful trial must not count.
+            it.is_tried &= !it.details.is_only_started && it.details.lack.is_none();
+            it.details = TrialDetails::default();
+        } else {
+            groups.pop();
         }
         bytes = pack(&groups);
     }
@@ -184,7 +224,7 @@ impl BulletinInbox {
         let bytes = self.bytes.get(..self.identity.1.into())?.as_flattened();
         (self.is_complete() && checksum(bytes) == self.identity.0).then_some(())?;
         let (entries, rest): (Vec<&[u8]>, _) = postcard::take_from_bytes(bytes).ok()?;
-        let groups = entries.into_iter().filter_map(|entry| postcard::from_bytes(entry).ok());
+        let groups = entries.into_iter().filter_map(GroupBulletin::decode);
         Some((groups.collect(), postcard::from_bytes(rest).unwrap_or_default()))
     }
 }
@@ -196,7 +236,8 @@ mod tests {
     fn failed(name: u32, detail: &str) -> GroupBulletin {
         let (node, detail) = ("pi".to_owned(), shortened(detail));
         let failure = DrillFailure { node, served_at: None, kind: DrillFault::Start, detail };
-        GroupBulletin { name, failures: vec![failure], ..GroupBulletin::default() }
+        let details = TrialDetails { has_booted: name % 2 == 1, ..TrialDetails::default() };
+        GroupBulletin { name, failures: vec![failure], details, ..GroupBulletin::default() }
     }
 
     #[test]

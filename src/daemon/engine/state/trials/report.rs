@@ -1,9 +1,22 @@
 //! The trials of a group in the status.
 use super::board::KnownTrials;
+use super::bulletin::GroupBulletin;
 use latido_api::problems::{NodeProblem, ProblemKind};
-use latido_api::trials::{NodeTrial, PortsReport};
+use latido_api::trials::{NodeTrial, PortsReport, TrialDoubt};
 use latido_config::name_hash;
 use latido_messages::{MessageTable, msg};
+
+/// A scheduled drill that is refused this many times in a row is a problem.
+const REFUSALS: u32 = 2;
+
+fn doubt(GroupBulletin { is_tried, details, .. }: &GroupBulletin) -> Option<TrialDoubt> {
+    let doubts = [
+        (details.lack.is_some(), TrialDoubt::Differs),
+        (details.has_booted, TrialDoubt::BeforeBoot),
+        (*is_tried && details.is_only_started, TrialDoubt::OnlyStarted),
+    ];
+    doubts.into_iter().find(|it| it.0).map(|it| it.1)
+}
 
 impl KnownTrials {
     /// The trial of each of `nodes`.
@@ -18,6 +31,7 @@ impl KnownTrials {
             NodeTrial {
                 node: node.clone(),
                 tried: failure.is_none() && entry.is_some_and(|it| it.is_tried),
+                doubt: entry.and_then(doubt),
                 served_at: entry.and_then(|it| it.served_at),
                 drill_failure: failure.map(|(_, it)| messages.add(&it.message(group))),
                 drilled_by: failure.map(|(driver, _)| driver.clone()),
@@ -36,15 +50,25 @@ impl KnownTrials {
         PortsReport { awaited: has_moved && !learnt.is_empty(), learnt }
     }
 
-    /// A problem for each of `nodes` on which the last drill has failed.
+    /// The problems of a group's trials on `nodes`.
     pub(crate) fn problems(&self, group: &str, nodes: &[String]) -> Vec<NodeProblem> {
-        let problem = |node: &String| {
-            let what = self.failure(node, group)?.1.message(group);
-            Some(
-                ProblemKind::DrillFailed
-                    .about(&format!("{group}/{node}"), msg!(problem_drill, what, group)),
-            )
-        };
-        nodes.iter().filter_map(problem).collect()
+        let mut all = Vec::new();
+        for node in nodes {
+            let subject = format!("{group}/{node}");
+            if let Some((_, failure)) = self.failure(node, group) {
+                let problem = msg!(problem_drill, what = failure.message(group), group);
+                all.push(ProblemKind::DrillFailed.about(&subject, problem));
+            }
+            if let Some(lack) = self.of(node, group).and_then(|it| it.details.lack.as_ref()) {
+                all.push(ProblemKind::StandbyDiffers.about(&subject, lack.message(group, node)));
+            }
+            let refused = self.refusals.iter().find(|it| it.group == group && it.node == *node);
+            if let Some(it) = refused.filter(|it| it.count >= REFUSALS) {
+                let (count, why) = (it.count, it.why.clone());
+                let problem = msg!(problem_drill_refused, group, node, count, why);
+                all.push(ProblemKind::DrillRefused.about(&subject, problem));
+            }
+        }
+        all
     }
 }
