@@ -13,6 +13,8 @@ use std::time::{Duration, Instant};
 const TIMEOUT: Duration = Duration::from_millis(200);
 /// Enough for an ARP packet or a neighbour advertisement.
 const FRAME_MAX: usize = 128;
+/// The most frames that are read at a time, so that a flood delays nothing else.
+const FRAMES_PER_TURN: usize = 256;
 /// Further machines that answer for one address are ignored.
 const HOLDERS_MAX: usize = 8;
 
@@ -40,6 +42,13 @@ pub fn listen(index: u32, addresses: &[IpAddr]) -> io::Result<PacketSocket> {
     Ok(socket)
 }
 
+/// The claims that have arrived on a socket from [`listen`]. It does not block.
+pub fn claims(socket: &PacketSocket) -> impl Iterator<Item = AddressHolder> {
+    let mut buffer = [0; FRAME_MAX];
+    let next = move |_| Some(neighbour::holder(socket.receive(&mut buffer).ok()??));
+    (0..FRAMES_PER_TURN).map_while(next).flatten()
+}
+
 /// Sends each address's frame on the interface `index`, up to `attempts` times while nobody has
 /// answered it. Returns the distinct answers. Each attempt blocks for 200 ms per address family.
 ///
@@ -59,7 +68,7 @@ pub fn holders(
             for (_, frame) in &open {
                 socket.send(index, frame)?;
             }
-            collect(&socket, &addresses, &mut found, &|_| false)?;
+            collect(&socket, &addresses, &mut found, &|_| false);
             open.retain(|query| found.iter().all(|holder| holder.address != query.0));
             if open.is_empty() {
                 break;
@@ -81,7 +90,7 @@ pub fn is_answered(
 ) -> io::Result<bool> {
     let (socket, mut found) = (listen(index, &[address])?, Vec::new());
     socket.send(index, frame)?;
-    collect(&socket, &[address], &mut found, &counts)?;
+    collect(&socket, &[address], &mut found, &counts);
     Ok(found.iter().any(counts))
 }
 
@@ -91,22 +100,17 @@ fn collect(
     addresses: &[IpAddr],
     found: &mut Vec<AddressHolder>,
     is_last: &dyn Fn(&AddressHolder) -> bool,
-) -> io::Result<()> {
-    let (begun, mut buffer) = (Instant::now(), [0; FRAME_MAX]);
+) {
+    let begun = Instant::now();
     while let Some(left) = TIMEOUT.checked_sub(begun.elapsed())
         && !found.iter().any(is_last)
     {
         wait_readable(&[Some(socket.as_fd())], Some(left));
-        let Some(holder) = socket.receive(&mut buffer)?.and_then(neighbour::holder) else {
-            continue;
-        };
-        let known = || found.iter().filter(|known| known.address == holder.address);
-        if addresses.contains(&holder.address)
-            && known().count() < HOLDERS_MAX
-            && known().all(|known| known.mac != holder.mac)
-        {
-            found.push(holder);
+        for holder in claims(socket).filter(|it| addresses.contains(&it.address)) {
+            let known = || found.iter().filter(|known| known.address == holder.address);
+            if known().count() < HOLDERS_MAX && known().all(|known| known.mac != holder.mac) {
+                found.push(holder);
+            }
         }
     }
-    Ok(())
 }

@@ -4,11 +4,9 @@ use latido_checks::{CheckError, CheckLimit, CheckResult, Egress};
 use latido_config::Redacted;
 use latido_config::Uplink;
 use latido_messages::{Message, msg};
-use latido_platform::packet::PacketSocket;
-use latido_platform::process::wait_readable;
+use latido_platform::neighbour_query::is_answered;
 use latido_platform::{neighbour, thread};
-use std::net::{IpAddr, Ipv4Addr};
-use std::os::fd::AsFd;
+use std::net::Ipv4Addr;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
@@ -186,19 +184,7 @@ fn first_reply(
 
 /// Whether a host in the local subnet replies to ARP, which unlike ICMP it cannot block.
 fn answers_arp(index: u32, (mac, own): ([u8; 6], Ipv4Addr), address: Ipv4Addr) -> bool {
-    let end = Instant::now() + ROUTER_TIMEOUT;
-    let Ok(socket) = PacketSocket::receiver(index, neighbour::ETHERTYPE_ARP) else { return false };
-    if socket.send(index, &neighbour::arp_request(mac, own, address)).is_err() {
-        return false;
-    }
-    let mut buffer = [0; 128];
-    while Instant::now() < end {
-        wait_readable(&[Some(socket.as_fd())], Some(end - Instant::now()));
-        while let Ok(Some(frame)) = socket.receive(&mut buffer) {
-            if neighbour::holder(frame).is_some_and(|one| one.address == IpAddr::V4(address)) {
-                return true;
-            }
-        }
-    }
-    false
+    let frame = neighbour::arp_request(mac, own, address);
+    // Each attempt waits for 200 ms.
+    (0..3).any(|_| is_answered(index, (address.into(), &frame), |_| true).unwrap_or(false))
 }

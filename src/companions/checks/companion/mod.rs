@@ -4,12 +4,11 @@
 //! It is a separate, unprivileged process, because it parses untrusted responses and blocks. Its
 //! standard input is a restricted connection to the control socket, over which it lists the checks
 //! and reports results. It exits when that connection closes.
-//!
-//! Each running check has a thread, so that a slow one delays no other.
 mod address_holders;
 mod conflict_watch;
 mod outside;
 mod real_servers;
+mod resources;
 mod scheduler;
 mod tracking;
 
@@ -22,7 +21,8 @@ use latido_api::{ChecksReport, Client};
 use latido_config::{Check, CheckKind, virtual_services_of};
 use latido_platform::launcher::ProgramList;
 use latido_platform::role::CompanionRole;
-use scheduler::CheckLoop;
+use resources::ResourceChecks;
+use scheduler::CheckScheduler;
 use std::sync::{Arc, Mutex};
 
 /// Runs the companion and returns its exit code. With `user`, it runs only that user's `exec`
@@ -47,25 +47,25 @@ pub fn run(user: Option<String>) -> u8 {
     };
     let work = |client, CompanionChecks { local: listed, outside }| {
         let client = Arc::new(Mutex::new(client));
-        let start = |all| real_servers::start(all, client.clone()).map_err(|it| it.to_string());
+        let start = |all| real_servers::start(all, &client).map_err(|it| it.to_string());
         if let Err(why) = of_servers(&listed).and_then(start) {
             return CompanionExit::Failed(format!("cannot check the real servers: {why}"));
         }
+        let scheduler = match CheckScheduler::start() {
+            Ok(scheduler) => scheduler,
+            Err(error) => return CompanionExit::Failed(format!("cannot start a thread: {error}")),
+        };
         for task in listed.tracked.into_iter().filter(|it| user_of(&it.check) == user.as_deref()) {
-            if let Err(error) = tracking::start(task, client.clone()) {
-                return CompanionExit::Failed(format!("cannot start a thread: {error}"));
-            }
+            tracking::start(&scheduler, task, client.clone());
         }
         let status = outside::SharedStatus::new(client.clone());
         for task in outside.into_iter().filter(|_| user.is_none()) {
-            if let Err(error) = outside::start(task, status.clone()) {
-                return CompanionExit::Failed(format!("cannot start a thread: {error}"));
-            }
+            outside::start(&scheduler, task, status.clone());
         }
-        let mut round = CheckLoop::new(client.clone(), user.clone());
+        let mut resources = ResourceChecks::default();
         companion::repeat(|| {
             crate::report_warnings(&client);
-            round.turn()
+            resources.turn(&scheduler, (&client, user.as_deref()))
         })
     };
     companion::main(c"latido-watch", AfterEngine::Killed, Client::companion_checks, role, work)

@@ -1,8 +1,8 @@
 //! The checks that a standby repeats against the floating addresses, as a client would. While no
-//! standby sees them pass, the owner repeats those that it otherwise sends to `localhost`. Each
-//! group has a thread.
+//! standby sees them pass, the owner repeats those that it otherwise sends to `localhost`.
 use super::address_holders::{OwnerIdentity, count_answers};
 use super::conflict_watch::{ConflictVerdict, ConflictWatch};
+use super::scheduler::CheckScheduler;
 use crate::connect::TimedStream;
 use crate::{CheckError, CheckLimit, RiseFall};
 use latido_api::checks::OutsideTask;
@@ -13,13 +13,12 @@ use latido_config::{Check, ServicePort, Transport};
 use latido_messages::Message;
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::probe_traffic::ProbeTraffic;
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-const STACK: usize = 256 << 10;
 /// The interval between status readings, and between runs of a check that has just failed.
 const POLL: Duration = Duration::from_secs(2);
 /// How long a host in the LAN may take to answer a packet. That allows for one retransmission.
@@ -85,17 +84,14 @@ struct OutsideLoop {
 }
 
 /// Repeats a group's checks until the process ends.
-pub(super) fn start(task: OutsideTask, status: Arc<SharedStatus>) -> std::io::Result<()> {
+pub(super) fn start(scheduler: &CheckScheduler, task: OutsideTask, status: Arc<SharedStatus>) {
     let progress = task.checks.iter().map(|_| CheckProgress::default()).collect();
     let (conflicts, blocked) = Default::default();
     let mut round = OutsideLoop { task, status, term: None, progress, conflicts, blocked };
-    let run = move || {
-        loop {
-            round.turn();
-            std::thread::sleep(POLL);
-        }
-    };
-    thread::start("outside", STACK, run).map(drop)
+    scheduler.add((Duration::ZERO, POLL), move |_| {
+        round.turn();
+        Some(Instant::now() + POLL)
+    });
 }
 
 impl OutsideLoop {

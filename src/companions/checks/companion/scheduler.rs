@@ -1,208 +1,163 @@
-//! The check loop: it runs each check when it is due, and reports the result to the engine.
-use crate::{CheckOutcome, CheckVerdict, RiseFall};
-use latido_api::checks::{CheckFinding, CheckId, PlacedCheck};
-use latido_api::{Client, ClientError, ControlRequest, Order};
-use latido_messages::msg;
-use latido_platform::thread::lock;
-use latido_platform::{clock, thread};
-use std::sync::mpsc::{Receiver, Sender, channel};
-use std::sync::{Arc, Mutex};
+//! The scheduler of all checks. One thread runs quick checks one after the other, and more are
+//! added while it waits for a server.
+use latido_platform::thread::{self, lock};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Interval between refreshes of the check list.
-const REFRESH: Duration = Duration::from_secs(1);
-/// Response times are reported after this time, if nothing else has changed.
-const REPORT_EVERY: Duration = Duration::from_secs(10);
-/// The shortest interval of a failing check. To see the end of an outage early, it is repeated
-/// after a tenth of the time it has been failing, at most its usual interval.
-const QUICKEST: Duration = Duration::from_millis(250);
-/// The first runs of all checks are spread over at most this time.
-const SPREAD: Duration = Duration::from_millis(250);
-/// Maximum number of concurrent checks; each uses a thread.
-const THREADS_MAX: usize = 128;
-/// The stack size of a check thread, in bytes. Unused pages take no memory.
-const STACK: usize = 128 << 10;
+/// Maximum number of concurrent checks. Two schedulers stay within the usual 1,024 descriptors.
+const THREADS_MAX: usize = 400;
+/// Unused pages take no memory.
+const STACK: usize = 256 << 10;
+/// The most threads that are added at a time, and the most that stay idle.
+pub(super) const BATCH: usize = 25;
+/// If no thread has taken a check for this long, all threads are assumed to be blocked on servers.
+const STALL: Duration = Duration::from_millis(20);
+/// Spare threads exit once no thread has been added for this long.
+const SPARE: Duration = Duration::from_secs(30);
 
-/// A scheduled check.
-struct ActiveCheck {
-    placed: PlacedCheck,
-    /// When the check runs next.
-    next: Instant,
-    /// Whether the check is running now.
-    is_running: bool,
-    verdict: RiseFall,
-    /// Start of the first of the consecutive failed runs.
-    bad_since: Option<Instant>,
-    /// Response times not yet reported to the engine.
-    times_us: Vec<Option<u32>>,
-    /// The last report to the engine, and its time.
-    reported: Option<(CheckFinding, Instant)>,
+/// A check that is repeated.
+struct CheckTask {
+    due: Instant,
+    /// Its usual interval.
+    every: Duration,
+    /// Takes when it was due, and returns when it is due again; `None` ends it.
+    run: Box<dyn FnMut(Instant) -> Option<Instant> + Send>,
 }
 
-/// A finished check: its id, the `run` of its resource, and the outcome.
-type FinishedCheck = (CheckId, u64, CheckOutcome);
-
-/// The scheduler of all checks in this process.
-pub(super) struct CheckLoop {
-    client: Arc<Mutex<Client>>,
-    /// The user whose checks this process runs; `None` for the checks that name no user.
-    user: Option<String>,
-    checks: Vec<ActiveCheck>,
-    running: usize,
-    sender: Sender<FinishedCheck>,
-    answers: Receiver<FinishedCheck>,
+struct CheckQueue {
+    /// The checks that are not due yet. The number only makes the key unique.
+    waiting: BTreeMap<(Instant, u64), CheckTask>,
+    count: u64,
+    /// Checks that are due and waiting for a free thread.
+    ready: VecDeque<CheckTask>,
+    threads: usize,
+    idle: usize,
+    /// When a thread last took a check, and when the last thread was added.
+    taken: Instant,
+    grown: Instant,
 }
 
-impl CheckLoop {
-    pub(super) fn new(client: Arc<Mutex<Client>>, user: Option<String>) -> CheckLoop {
-        let (sender, answers) = channel();
-        CheckLoop { client, user, checks: Vec::new(), running: 0, sender, answers }
+impl CheckQueue {
+    fn new(now: Instant) -> CheckQueue {
+        let (waiting, ready) = Default::default();
+        CheckQueue { waiting, count: 0, ready, threads: 0, idle: 0, taken: now, grown: now }
     }
 
-    /// Refreshes the list, then runs checks and reports results until the next refresh.
-    pub(super) fn turn(&mut self) -> Result<(), ClientError> {
-        self.refresh()?;
-        let end = Instant::now() + REFRESH;
+    /// How many more threads are needed. Lateness alone adds only a few, because on a busy CPU more
+    /// threads make it worse.
+    fn threads_needed(&self, now: Instant) -> usize {
+        let Some(first) = self.ready.front() else { return 0 };
+        match now - self.taken.max(first.due) >= STALL {
+            true => self.ready.len().min(BATCH).min((self.threads - self.idle).max(1)),
+            false => usize::from(now - first.due >= first.every / 4),
+        }
+    }
+
+    fn next_due(&self) -> Option<Instant> {
+        self.waiting.first_key_value().map(|((due, _), _)| *due)
+    }
+}
+
+/// A queue of checks, with its threads.
+pub(super) struct CheckScheduler {
+    queue: Mutex<CheckQueue>,
+    /// Signalled when a check is ready to run.
+    work: Condvar,
+    /// Signalled when a check is due before the dispatcher's next wake-up.
+    earlier: Condvar,
+}
+
+impl CheckScheduler {
+    /// Starts a thread that dispatches the checks until the process exits.
+    pub(super) fn start() -> std::io::Result<Arc<CheckScheduler>> {
+        let (queue, (work, earlier)) = (CheckQueue::new(Instant::now()).into(), Default::default());
+        let scheduler = Arc::new(CheckScheduler { queue, work, earlier });
+        let own = scheduler.clone();
+        thread::start("scheduler", STACK, move || own.dispatch()).map(|_| scheduler)
+    }
+
+    /// Adds a check that first runs after `delay`. `run` is that of [`CheckTask`].
+    pub(super) fn add(
+        &self,
+        (delay, every): (Duration, Duration),
+        run: impl FnMut(Instant) -> Option<Instant> + Send + 'static,
+    ) {
+        let task = CheckTask { due: Instant::now() + delay, every, run: Box::new(run) };
+        self.enqueue(&mut lock(&self.queue), task);
+    }
+
+    fn enqueue(&self, queue: &mut CheckQueue, task: CheckTask) {
+        if queue.next_due().is_none_or(|first| task.due < first) {
+            self.earlier.notify_one();
+        }
+        queue.count += 1;
+        queue.waiting.insert((task.due, queue.count), task);
+    }
+
+    fn dispatch(self: Arc<Self>) {
+        let mut queue = lock(&self.queue);
         loop {
             let now = Instant::now();
-            if now >= end {
-                return Ok(());
+            let (helpers, before) = (queue.threads_needed(now), queue.ready.len());
+            while let Some(first) = queue.waiting.first_entry().filter(|it| it.key().0 <= now) {
+                let task = first.remove();
+                queue.ready.push_back(task);
             }
-            let full = !self.start_due(now);
-            let due = self.checks.iter().filter(|one| !one.is_running && !full).map(|one| one.next);
-            let until = due.min().map_or(end, |due| due.min(end));
-            if let Ok(received) = self.answers.recv_timeout(until.saturating_duration_since(now)) {
-                self.running -= 1;
-                self.take(received)?;
+            let wanted = helpers + usize::from(queue.ready.len() > before);
+            (0..wanted.min(queue.idle)).for_each(|_| self.work.notify_one());
+            for _ in 0..wanted.saturating_sub(queue.idle).min(THREADS_MAX - queue.threads) {
+                let all = self.clone();
+                queue.grown = now;
+                queue.threads +=
+                    usize::from(thread::start("check", STACK, move || all.serve()).is_ok());
             }
+            let next = queue.next_due().map_or(Duration::from_secs(3600), |due| due - now);
+            let pause = if queue.ready.is_empty() { next } else { next.min(STALL) };
+            queue =
+                self.earlier.wait_timeout(queue, pause).unwrap_or_else(PoisonError::into_inner).0;
         }
     }
 
-    /// Refreshes the list. Counters are reset for resources restarted since the last refresh.
-    fn refresh(&mut self) -> Result<(), ClientError> {
-        let listed = lock(&self.client).checks()?.checks;
-        latido_api::companion::keep_alive();
-        let mut before = std::mem::take(&mut self.checks);
-        let now = Instant::now();
-        for placed in listed {
-            if !placed.active || super::user_of(&placed.check) != self.user.as_deref() {
-                continue;
-            }
-            let same = |one: &ActiveCheck| {
-                let PlacedCheck { place, run, check, .. } = &one.placed;
-                (*place, *run, check) == (placed.place, placed.run, &placed.check)
-            };
-            let known = before.iter().position(same).map(|at| before.swap_remove(at));
-            self.checks.push(known.unwrap_or_else(|| ActiveCheck {
-                next: now + offset(&placed),
-                placed,
-                is_running: false,
-                verdict: RiseFall::default(),
-                bad_since: None,
-                times_us: Vec::new(),
-                reported: None,
-            }));
-        }
-        Ok(())
-    }
-
-    /// Starts the checks that are due. Returns false at the concurrency limit.
-    fn start_due(&mut self, now: Instant) -> bool {
-        for one in self.checks.iter_mut().filter(|one| !one.is_running && one.next <= now) {
-            if self.running >= THREADS_MAX {
-                return false;
-            }
-            one.next = now + one.placed.check.every;
-            let (place, run) = (one.placed.place, one.placed.run);
-            let (check, sender) = (one.placed.check.clone(), self.sender.clone());
-            let job = move || _ = sender.send((place, run, crate::examine(&check, None)));
-            match thread::start("check", STACK, job) {
-                Ok(_) => {
-                    one.is_running = true;
-                    self.running += 1;
+    fn serve(&self) {
+        let mut queue = lock(&self.queue);
+        loop {
+            let Some(mut task) = queue.ready.pop_front() else {
+                if queue.idle >= BATCH && queue.grown.elapsed() >= SPARE {
+                    queue.threads -= 1;
+                    return;
                 }
-                Err(error) => log(&one.placed, &format!("cannot start a thread: {error}")),
+                queue.idle += 1;
+                queue = self.work.wait(queue).unwrap_or_else(PoisonError::into_inner);
+                queue.idle -= 1;
+                continue;
+            };
+            queue.taken = Instant::now();
+            drop(queue);
+            let next = (task.run)(task.due);
+            queue = lock(&self.queue);
+            if let Some(next) = next {
+                self.enqueue(&mut queue, CheckTask { due: next.max(Instant::now()), ..task });
             }
-        }
-        true
-    }
-
-    fn take(&mut self, (place, run, outcome): FinishedCheck) -> Result<(), ClientError> {
-        let same = |one: &&mut ActiveCheck| one.placed.place == place && one.placed.run == run;
-        let Some(request) = self.checks.iter_mut().find(same).and_then(|one| one.take(outcome))
-        else {
-            return Ok(());
-        };
-        match lock(&self.client).send(&request) {
-            // The list has changed; the next refresh picks that up.
-            Ok(_) | Err(ClientError::Refused(_)) => Ok(()),
-            Err(lost) => Err(lost),
         }
     }
 }
 
-impl ActiveCheck {
-    /// Counts a result. Returns the report for the engine, if any.
-    fn take(&mut self, outcome: CheckOutcome) -> Option<ControlRequest> {
-        let CheckOutcome { verdict, mut message, took, certificate_expires } = outcome;
-        let (now, passed, check) =
-            (Instant::now(), verdict == CheckVerdict::Good, &self.placed.check);
-        self.is_running = false;
-        if verdict == CheckVerdict::NotRun {
-            message = msg!(resource_check_not_asked, why = message);
-            if self.reported.as_ref().is_none_or(|(reported, _)| reported.text != *message) {
-                log(&self.placed, &message);
-            }
-        } else {
-            self.verdict.count(passed, (check.rise, check.fall), has_just_started(&self.placed));
-            self.times_us.push(passed.then(|| u32::try_from(took.as_micros()).unwrap_or(u32::MAX)));
-            let started = now.checked_sub(took).unwrap_or(now);
-            self.bad_since = self.bad_since.or(Some(started)).filter(|_| !passed);
-            if self.verdict.awaits_success() {
-                let bad_for = self.bad_since.map_or(Duration::ZERO, |since| now - since);
-                self.next = self.next.min(started + QUICKEST.max(bad_for / 10));
-            }
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn threads_are_added_for_silent_servers_and_hardly_for_a_busy_cpu() {
+        let start = Instant::now();
+        let at = |ms| start + Duration::from_millis(ms);
+        for (taken, now, expected) in [(0, 10, 0), (0, 30, 4), (399, 400, 0), (599, 600, 1)] {
+            let every = Duration::from_secs(2);
+            let task = |_| CheckTask { due: start, every, run: Box::new(|_| None) };
+            let ready = (0..100).map(task).collect();
+            let queue =
+                CheckQueue { ready, threads: 4, taken: at(taken), ..CheckQueue::new(start) };
+            assert_eq!(queue.threads_needed(at(now)), expected, "{now}");
         }
-        let mut request = ControlRequest::of(Order::Checked);
-        let PlacedCheck { place, run, .. } = self.placed;
-        let failed = self.verdict.failed && verdict != CheckVerdict::NotRun;
-        let text = request.messages.add(&message);
-        let finding = CheckFinding { place, run, text, passed, failed, ..CheckFinding::default() };
-        let known = |(reported, at): &(CheckFinding, Instant)| {
-            *reported == finding && now - *at < REPORT_EVERY
-        };
-        // Report every failure: earlier ones may have been ignored during maintenance.
-        if !failed && self.reported.as_ref().is_some_and(known) {
-            return None;
-        }
-        self.reported = Some((finding.clone(), now));
-        let bad_for = self.bad_since.filter(|_| verdict == CheckVerdict::Bad).map(|it| now - it);
-        request.finding = Some(CheckFinding {
-            bad_for_ms: bad_for.map(|span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX)),
-            times_us: std::mem::take(&mut self.times_us),
-            certificate_expires,
-            ..finding
-        });
-        Some(request)
     }
-}
-
-/// Logs a line about a check.
-fn log(check: &PlacedCheck, text: &str) {
-    let PlacedCheck { group, resource, check, .. } = check;
-    println!("{group}/{resource}: {}: {text}", check.kind.text());
-}
-
-/// Delay before a check's first run, to stagger the checks.
-fn offset(check: &PlacedCheck) -> Duration {
-    let CheckId(group, resource, number) = check.place;
-    let place = (group * 7 + resource * 5 + number * 3) % 16;
-    check.check.every.min(SPREAD) * u32::try_from(place).unwrap_or(0) / 16
-}
-
-/// Whether the resource is within its start-up grace period. A database does not respond while it
-/// replays its journal, and would never finish if failed checks restarted it.
-fn has_just_started(check: &PlacedCheck) -> bool {
-    let since = clock::now().micros().saturating_sub(check.run);
-    Duration::from_micros(since) < check.patience
 }

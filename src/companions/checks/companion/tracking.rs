@@ -1,13 +1,13 @@
-//! The groups' tracked checks. They run on every node, each in its own thread.
+//! The groups' tracked checks. They run on every node.
+use super::scheduler::CheckScheduler;
 use crate::{CheckError, CheckResult, RiseFall};
 use latido_api::checks::TrackingTask;
 use latido_api::{Client, ControlRequest, Order};
 use latido_messages::msg;
-use latido_platform::thread::{self, lock};
+use latido_platform::thread::lock;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-const STACK: usize = 128 << 10;
 /// A result that differs only in its text is reported at most this often.
 const REPORT_EVERY: Duration = Duration::from_secs(10);
 
@@ -21,20 +21,16 @@ pub fn tracked_result(result: CheckResult, invert: bool) -> CheckResult {
     }
 }
 
-/// Starts a thread that repeats the check until the process exits.
-pub(super) fn start(task: TrackingTask, client: Arc<Mutex<Client>>) -> std::io::Result<()> {
-    thread::start("track", STACK, move || run(&task, &client)).map(drop)
-}
-
-fn run(task: &TrackingTask, client: &Mutex<Client>) {
-    let (check, mut state) = (&task.check, RiseFall::default());
+/// Repeats the check until the process exits.
+pub(super) fn start(scheduler: &CheckScheduler, task: TrackingTask, client: Arc<Mutex<Client>>) {
+    let (check, mut state) = (task.check, RiseFall::default());
     state.failed = task.failed == Some(true);
     // Without a previous result, the first one takes effect regardless of `rise` and `fall`.
     let mut steps = task.failed.map_or((1, 1), |_| (check.rise, check.fall));
-    let (mut reported, mut bad_since) = (None, None);
-    loop {
+    let (mut reported, mut bad_since) = (None::<(bool, _, Instant)>, None);
+    scheduler.add((Duration::ZERO, check.every), move |_| {
         let begun = Instant::now();
-        let result = tracked_result(crate::run_check(check, None), task.invert);
+        let result = tracked_result(crate::run_check(&check, None), task.invert);
         state.count(result.is_ok(), std::mem::replace(&mut steps, (check.rise, check.fall)), false);
         bad_since = bad_since.or(Some(begun)).filter(|_| result.is_err());
         let (Ok(text) | Err(CheckError::Bad(text) | CheckError::NotRun(text))) = result;
@@ -47,8 +43,8 @@ fn run(task: &TrackingTask, client: &Mutex<Client>) {
             request.for_ms = bad_since.map(|it| it.elapsed().as_millis() as u64);
             request.why = Some(request.messages.add(&text));
             // Ignore a lost connection; the main thread handles it.
-            reported = lock(client).send(&request).ok().map(|_| (state.failed, text, begun));
+            reported = lock(&client).send(&request).ok().map(|_| (state.failed, text, begun));
         }
-        std::thread::sleep(check.every.saturating_sub(begun.elapsed()));
-    }
+        Some(begun + check.every)
+    });
 }

@@ -36,7 +36,6 @@ const CASES: usize = 2 * VOTERS_MAX;
 /// Maximum number of addresses probed by ARP.
 const RESOLVERS_MAX: usize = 16;
 const PACKET_MAX: usize = 60 + MESSAGE_MAX;
-const FRAME_MAX: usize = 128;
 
 /// The engine's information on a peer that was just declared dead. The type is `Copy`, so passing
 /// it to another thread does not allocate.
@@ -462,10 +461,8 @@ impl<'a> PeerProbes<'a> {
                 }
             }
         }
-        let mut buffer = [0; FRAME_MAX];
         for one in &self.resolvers {
-            while let Ok(Some(frame)) = one.socket.receive(&mut buffer) {
-                let Some(holder) = neighbour::holder(frame) else { continue };
+            for holder in neighbour_query::claims(&one.socket) {
                 let ours = self.macs.contains(&holder.mac) || self.macs.contains(&holder.sender);
                 let is_new = !self.answers.resolved.contains(&one.address);
                 // A proxy ARP reply is no evidence about the peer.

@@ -10,9 +10,6 @@ use log::{debug, warn};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 
-/// Maximum number of frames read between two rounds of probes.
-const FRAMES_PER_TURN: usize = 256;
-const FRAME_MAX: usize = 128;
 /// Maximum number of replies kept per round.
 const CLAIMS_MAX: usize = 512;
 /// Number of presumably unused addresses probed on each interface.
@@ -63,11 +60,8 @@ impl ProbeSocket {
     /// Reads pending replies and returns those for probed addresses, each with its group, if any.
     /// Ignores replies from `own`, this machine's MAC addresses.
     pub(super) fn hear(&mut self, own: &[MacBytes]) -> Vec<(AddressHolder, Option<GroupId>)> {
-        let mut buffer = [0; FRAME_MAX];
         let mut heard = Vec::new();
-        for _ in 0..FRAMES_PER_TURN {
-            let Ok(Some(frame)) = self.socket.receive(&mut buffer) else { break };
-            let Some(holder) = neighbour::holder(frame) else { continue };
+        for holder in neighbour_query::claims(&self.socket) {
             if own.contains(&holder.mac) || own.contains(&holder.sender) {
                 continue;
             }
