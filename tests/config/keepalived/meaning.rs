@@ -52,6 +52,9 @@ fn trackers_are_mapped_by_their_outcome() {
         | required = true, nodes = ["b"]
     vrrp_script s { script /s;weight -9 } | track_script { s } | never moved | !track =
     vrrp_script s { script /s;weight -9 } | track_script { s weight 11 } | track = | !required
+    vrrp_script s { script /s;weight -60;interval 2 } | preempt_delay 300;track_script { s }
+        | fall = 151 | failback_delay = "
+    track_file f { file /k/main } | track_file { f weight 0 } | # Warning: /k/main contains no plain
     vrrp_script s { script /s;weight -300 } | track_script { s } | !required | # Warning
     vrrp_script s { script /s;weight 50 } | nopreempt;track_script { s } | with `nopreempt`
     vrrp_sync_group G { group { V } };vrrp_script s { script /s;weight 50 } | track_script { s }

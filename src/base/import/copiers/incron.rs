@@ -204,6 +204,8 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
     }
     if !read.deletes {
         warn_deletes("without `--delete`", at, report);
+    } else if read.places.iter().any(|place| place.ends_with("$#") || place.ends_with("/*")) {
+        warn_deletes("for files that rsync was given by name", at, report);
     }
     sources
 }

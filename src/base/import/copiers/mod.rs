@@ -299,6 +299,7 @@ mod tests {
             ("-f '- a' -f'+ b' $@/ b:$@", without("\"a\""), &["`-f` has no equivalent"]),
             ("-e 'sshpass -p R' -essh $@/ b:$@", www.into(), &["over: `-e`, `-e`; nothing"]),
             ("--bwlimit 1.5m $@/ b:$@", format!("{www}bwlimit = 1536\n"), &[]),
+            ("$@/$# b:$@/", www.into(), &["deletions were not replicated for files"]),
             ("--bwlimit=1 $@/ b:$@", www.into(), &["`--bwlimit` has no equivalent"]),
             ("$@/ $@/*.php b:$@", www.into(), &["`/srv/www/*.php` is not the absolute path"]),
             ("/srv/up b:/srv", "paths = [\"/srv/up\"]\n".into(), &["only when /srv/www changed"]),

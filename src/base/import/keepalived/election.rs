@@ -103,7 +103,12 @@ pub(super) fn map<'a>(
         for (bit, tracker) in candidate.weighted.iter().enumerate() {
             if candidate.movers >> bit & 1 == 1 {
                 outcome.movers.push(tracker.table.subject.clone());
-                track.push(tracker.table.clone());
+                // `preempt_delay` also delays the takeover from a weakened owner.
+                let others = all.iter().map(|it| it.instance).filter(|it| it.preempts);
+                let others =
+                    others.filter(|it| is_peer_unknown || it.host.name != tracker.table.node);
+                track
+                    .push(tracker.delayed(others.map(|it| it.preempt_delay_ms).min().unwrap_or(0)));
             } else {
                 report_useless(&all, candidate, tracker);
             }

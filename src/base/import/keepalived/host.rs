@@ -27,6 +27,10 @@ pub trait HostFiles {
     fn is_private(&self, _: &Path) -> bool {
         false
     }
+    /// Why root must not run this command, if it must not.
+    fn distrust(&self, _command: &[String]) -> Option<String> {
+        None
+    }
     /// Whether this user exists.
     fn has_user(&self, name: &str) -> bool;
 }
@@ -53,6 +57,10 @@ impl HostFiles for LocalFiles {
         let lacks =
             |it: &Path, bit: u32| it.metadata().is_ok_and(|it| it.permissions().mode() & bit == 0);
         lacks(path, 0o004) || path.parent().is_some_and(|dir| lacks(dir, 0o001))
+    }
+
+    fn distrust(&self, command: &[String]) -> Option<String> {
+        latido_platform::permissions::reject_untrusted_command(command).err().map(String::from)
     }
 
     fn has_user(&self, name: &str) -> bool {

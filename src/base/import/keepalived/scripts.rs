@@ -94,14 +94,32 @@ fn account<'a>(host: &'a KeepalivedHost, own: &'a [String]) -> (&'a str, &'a str
 }
 
 /// Sets the `user` of a `vrrp_script` or `MISC_CHECK`.
-pub(super) fn set_user(host: &KeepalivedHost, block: &ConfStatement, table: &mut NodeTable) {
+pub(super) fn set_user(
+    host: &KeepalivedHost,
+    block: &ConfStatement,
+    command: &[String],
+    table: &mut NodeTable,
+) {
     let (user, group) = account(host, block.last("user").map_or(&[], |line| &line.words[1..]));
     if !group.is_empty() && group != user {
         let problem =
             format!("this check will run with the groups of user {user}, not with group {group}");
         host.notes.warn(block.at, problem, "add the user to that group");
     }
+    report_untrusted(host, block, (command, user));
     table.text("user", user);
+}
+
+/// Without `enable_script_security`, keepalived runs a script as root that others can change.
+fn report_untrusted(
+    host: &KeepalivedHost,
+    line: &ConfStatement,
+    (command, user): (&[String], &str),
+) {
+    if let Some(why) = host.files.distrust(command).filter(|_| user == "root") {
+        let problem = format!("Latido would not run this script as root: {why}");
+        host.notes.loss(line.at, problem, "correct its permissions, or name its user");
+    }
 }
 
 /// Appends the `notify` entries of an instance or sync group, in keepalived's order of calls.
@@ -136,6 +154,7 @@ pub(super) fn notify<'a>(
         let mut table = NodeTable::new(host, &format!("{keyword} of {source}"), line.at);
         table.text("on", keyword.strip_prefix("notify_").unwrap_or_default());
         table.set("exec", &command);
+        report_untrusted(host, line, (&command, user));
         if user != "root" || !matches!(user_group, "" | "root") {
             table.text("user", user);
             table.text("group", user_group);

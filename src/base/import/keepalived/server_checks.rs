@@ -94,7 +94,7 @@ pub(super) fn convert(
                         *word = "{host}".to_owned();
                     }
                     table.set("exec", &command);
-                    scripts::set_user(host, checker, &mut table);
+                    scripts::set_user(host, checker, &command, &mut table);
                     table.flag("strict", true);
                 }
                 kind => {

@@ -5,6 +5,7 @@ use super::scripts;
 use super::syntax::ConfStatement;
 use super::tables::NodeTable;
 use super::version::KeepalivedVersion;
+use std::path::Path;
 
 #[derive(Clone, Copy, PartialEq)]
 enum TrackerKind {
@@ -38,6 +39,9 @@ impl TrackerKind {
     }
 }
 
+/// The interval and the `fall` of a tracked check that sets neither, and the largest `fall`.
+const USUAL_PACE: (u32, u32) = (1000, 2);
+const FALL_MAX: u32 = 1000;
 /// Maximum number of trackers per instance.
 const TRACKERS_MAX: usize = 32;
 /// Maximum number of weighted trackers: the election is computed for all combinations of results.
@@ -51,6 +55,20 @@ pub(super) struct VrrpTracker<'a> {
     /// Added to the priority while the check passes (if positive) or fails (if negative). Zero
     /// means that the check is required.
     pub(super) weight: i32,
+    /// The check's interval in milliseconds, and its `fall`.
+    pace: (u32, u32),
+}
+
+impl<'a> VrrpTracker<'a> {
+    /// Its entry, for a failure that the standby acts on only after this many milliseconds.
+    pub(super) fn delayed(&self, delay: u32) -> NodeTable<'a> {
+        let ((every, fall), mut table) = (self.pace, self.table.clone());
+        if delay > 0 {
+            let fall = fall.saturating_add(delay.div_ceil(every));
+            table.set("fall", fall.min(FALL_MAX));
+        }
+        table
+    }
 }
 
 /// Reads all trackers of an instance, including those of its sync group.
@@ -94,7 +112,12 @@ pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
     {
         table.subject = format!("track_interface {}", instance.interface);
         table.flag("required", true);
-        all.push(VrrpTracker { name: instance.interface.to_owned(), table, weight: 0 });
+        all.push(VrrpTracker {
+            name: instance.interface.to_owned(),
+            table,
+            weight: 0,
+            pace: USUAL_PACE,
+        });
     }
     all
 }
@@ -107,7 +130,7 @@ fn tracker<'a>(
 ) -> Option<VrrpTracker<'a>> {
     let (host, name) = (instance.host, item.word(0));
     let mut table = NodeTable::new(host, &format!("{} {name}", kind.list()), item.at);
-    let mut setting = (i32::from(kind == TrackerKind::File), false);
+    let (mut setting, mut pace) = ((i32::from(kind == TrackerKind::File), false), USUAL_PACE);
     if kind == TrackerKind::Interface {
         table.text("interface", name);
     } else {
@@ -124,11 +147,12 @@ fn tracker<'a>(
         };
         let plain = |c: char| if c.is_ascii_alphanumeric() || ".-".contains(c) { c } else { '_' };
         table.text("label", &String::from_iter(name.chars().take(40).map(plain)));
-        if check(host, kind, definition, &mut table).is_none() {
+        let Some(own) = check(host, kind, definition, &mut table) else {
             definition.mark_read();
             host.invalid(definition);
             return None;
-        }
+        };
+        pace = own;
         for line in definition.all("weight") {
             read_weight(host, kind, line, 1, &mut setting);
         }
@@ -158,7 +182,7 @@ fn tracker<'a>(
     }
     table.flag("invert", invert);
     table.flag("required", weight == 0);
-    Some(VrrpTracker { name: name.to_owned(), table, weight })
+    Some(VrrpTracker { name: name.to_owned(), table, weight, pace })
 }
 
 /// Reads `N [reverse|noreverse]` from the word at `index` on.
@@ -221,18 +245,20 @@ fn effective_weight(
     None
 }
 
-/// Adds the check for a definition to `table`; `None` if the definition has no target.
+/// Adds the check for a definition to `table`, and returns its pace; `None` if the definition has
+/// no target.
 fn check(
     host: &KeepalivedHost,
     kind: TrackerKind,
     block: &ConfStatement,
     table: &mut NodeTable,
-) -> Option<()> {
-    let (mut fall, mut rise) = (1, 1);
+) -> Option<(u32, u32)> {
+    let (mut every, mut fall, mut rise) = (USUAL_PACE.0, 1, 1);
     if kind == TrackerKind::Script {
-        table.set("exec", &scripts::command(host, block.last("script")?)?.0);
-        scripts::set_user(host, block, table);
-        let every = script_millis(host, block, "interval").unwrap_or(1000);
+        let command = scripts::command(host, block.last("script")?)?.0;
+        table.set("exec", &command);
+        scripts::set_user(host, block, &command, table);
+        every = script_millis(host, block, "interval").unwrap_or(1000);
         table.millis("every", every, 1000);
         table.millis("timeout", script_millis(host, block, "timeout").unwrap_or(every), 2000);
         [fall, rise] =
@@ -242,11 +268,26 @@ fn check(
         fall += host.millis(block, ["delay", "terminate_delay"]).unwrap_or(0).div_ceil(1000);
         rise += host.millis(block, ["delay", "fork_delay"]).unwrap_or(0).div_ceil(1000);
     } else {
-        table.text("file", block.value("file")?);
+        let file = block.value("file")?;
+        table.text("file", file);
+        compare_file(host, block, Path::new(file));
     }
     table.number("fall", fall, 2);
     table.number("rise", rise, 1);
-    Some(())
+    Some((every, fall))
+}
+
+/// keepalived reads a tracked file as root, and takes any text but a number for 0.
+fn compare_file(host: &KeepalivedHost, block: &ConfStatement, path: &Path) {
+    let (name, bytes) = (path.display(), host.files.read(path).unwrap_or_default());
+    let text = String::from_utf8_lossy(&bytes);
+    if host.files.is_private(path) {
+        let problem = format!("{name} would count as a failure: Latido's checks cannot read it");
+        host.notes.loss(block.at, problem, "make it and its directory readable for all users");
+    } else if !text.trim().is_empty() && text.trim().parse::<i64>().is_err() {
+        let problem = format!("{name} contains no plain number, which Latido counts as a failure");
+        host.notes.loss(block.at, problem, "write 0 into it while all is well");
+    }
 }
 
 /// The `interval` or `timeout` of a `vrrp_script`, in which 0 stands for a second.

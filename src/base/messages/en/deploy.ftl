@@ -207,6 +207,8 @@ adopt-step-keep = keep { $group } running here{ $pinned ->
         [true] , until `latido failback`
        *[other] {""}
     }
+adopt-restarts-services = Unlike { $old }, Latido restarts a service that has stopped. A job that stops one, as for a
+    backup, must first run `latido maintenance on`.
 adopt-order = The standby is replaced first; until the end there is none.
 pair-voter-ports = Allow UDP port 694 in the firewalls of all three machines; for a witness 695, if
     the nodes' own link is unicast

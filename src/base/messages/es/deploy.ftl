@@ -220,6 +220,8 @@ adopt-step-keep = mantener { $group } en marcha aquí{ $pinned ->
         [true] , hasta `latido failback`
        *[other] {""}
     }
+adopt-restarts-services = A diferencia de { $old }, Latido reinicia un servicio que se ha detenido. Una tarea que
+    detenga uno, como una copia de seguridad, debe ejecutar antes `latido maintenance on`.
 adopt-order = Primero se sustituye el nodo en espera; hasta el final no hay ninguno.
 pair-voter-ports = Permita el puerto UDP 694 en los cortafuegos de las tres máquinas; para un testigo
     el 695, si el enlace de los nodos es unicast

@@ -202,6 +202,10 @@ impl AdoptPlan {
             }
         }
         plan.note(msg!(adopt_order));
+        let mut resources = self.nodes[0].config.groups.iter().flat_map(|it| &it.resources);
+        if resources.any(|it| it.ends_by_kill()) {
+            plan.note(msg!(adopt_restarts_services, old));
+        }
         plan
     }
 }
