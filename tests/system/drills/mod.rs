@@ -39,10 +39,14 @@ fn site(check: &str, more: &str) -> Scene {
 }
 
 fn configure(scene: &Scene, check: &str, more: &str) {
+    configure_under(&HEAD, scene, check, more);
+}
+
+fn configure_under(head: &Config, scene: &Scene, check: &str, more: &str) {
     let address = r#"{ address = "10.77.0.100/24", interface = "eth0" }"#;
     let dir = scene.lab.dir().display();
     let server = format!(r#"{{ run = ["/usr/bin/perl", "{dir}/server.pl", "{dir}"]{check} }}"#);
-    scene.toml(&format!("{HEAD}resources = [{address}, {server}]\n{more}"));
+    scene.toml(&format!("{head}resources = [{address}, {server}]\n{more}"));
 }
 
 /// Sets where the node's server listens from its next start on. With `None`, it fails.

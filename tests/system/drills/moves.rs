@@ -23,11 +23,29 @@ fn a_failback_to_a_server_that_listens_elsewhere_is_taken_back_and_not_repeated(
     // Its `start_timeout` alone is a minute.
     assert!(since.elapsed() < Duration::from_secs(30), "{:?}", since.elapsed());
     assert_stays_on(&scene, "laptop");
-    println!("{}", scene.log("pi"));
 
     listen(&scene, "pi", Some("0.0.0.0:80"));
     scene.latido_ok("pi", &["resource", "clear", "web"]);
     until_served_by(&scene, "pi");
+}
+
+#[test]
+fn a_port_that_is_taken_just_after_a_boot_holds_back_the_failback() {
+    let scene = site("", "");
+    let head = crate::world::Config { timing: "interval=50ms dead=3s failback_delay=6s", ..HEAD };
+    super::configure_under(&head, &scene, "", "");
+    for node in ["laptop", "pi"] {
+        scene.latido_ok(node, &["reload"]);
+    }
+    until_group(&scene, "a learnt port", |group| group["ports"]["learnt"].is_array());
+    scene.cut_power("pi");
+    until_group_on_laptop(&scene);
+    scene.boot("pi");
+    until_group(&scene, "a failback", |group| group["health"]["ranking"][0]["why_not"] == "soon");
+    scene.node("pi").spawn("other", ["socat", "TCP-LISTEN:80,fork", "EXEC:true"]).expect("started");
+    scene.wait_problem("laptop", &["socat listens on TCP port 80"]);
+    assert_stays_on(&scene, "laptop");
+    assert_eq!(scene.status("laptop")["groups"][0]["term"]["count"], 2);
 }
 
 fn until_group_on_laptop(scene: &Scene) {

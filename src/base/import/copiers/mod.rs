@@ -291,7 +291,7 @@ mod tests {
         let www = "paths = [\"/srv/www\"]\n";
         let without = |patterns: &str| format!("{www}exclude = [{patterns}]\n");
         for (command, table, words) in [
-            ("/srv/www/* b:/srv/www/", www.into(), &["begin with a dot"][..]),
+            ("/srv/www/* b:/srv/www/", www.into(), &["begin with a dot", "deletions were not"][..]),
             ("$@/ b:$@", www.into(), &[]),
             ("$@/$# b:$@/$#", www.into(), &[]),
             ("$@/ b:/srv/www/ >> /var/log/sync.log 2>&1", www.into(), &["`>>/var/log/sync.log`"]),

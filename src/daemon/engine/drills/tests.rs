@@ -235,7 +235,7 @@ fn a_renewal_covers_only_untried_standbys_that_a_drill_cannot_harm() {
         let mut pair = DrilledPair::new();
         pair.group().trials = vec![NodeTrial { node: "pi".into(), ..NodeTrial::default() }];
         change(&mut pair);
-        let (days, groups, allow) = Default::default();
+        let (days, groups, allow) = (Vec::new(), Vec::new(), vec!["/bin/promote".to_owned()]);
         let also = also.iter().map(|it| (*it).to_owned()).collect();
         let schedule = DrillSchedule { days, minute: 0, groups, allow, only_untried: true, also };
         let due = schedule::due_groups(&schedule, &pair.status, &pair.trials);

@@ -41,6 +41,7 @@ pub(super) enum TrialPace {
     /// Only when something happens.
     Settled,
     Waiting,
+    Returning,
     Arriving,
 }
 
@@ -177,6 +178,9 @@ impl GroupTrial {
         } else if self.recorded_runs.is_some() && group.health.state == HealthState::Serving {
             self.needs.as_owner(cx, needs);
         }
+        if is_about_to_return(group, facts) {
+            self.needs.hurry();
+        }
         self.needs.compare(cx, Some(&*needs).filter(|_| group.local == Phase::Stopped));
     }
 
@@ -248,6 +252,7 @@ impl GroupTrial {
         match &self.term {
             Some((_, since)) if is_open && since.elapsed() < ARRIVAL => TrialPace::Arriving,
             _ if group.health.drill.is_some() => TrialPace::Arriving,
+            _ if is_about_to_return(group, facts) && !self.record.needs.is_empty() => TrialPace::Returning,
             _ if is_open || self.drilled_at.is_some() || self.arrival.is_some() => {
                 TrialPace::Waiting
             }
@@ -383,4 +388,9 @@ impl GroupTrial {
             },
         }
     }
+}
+
+/// Whether the group is about to move here. After a boot, other programs are still starting then.
+fn is_about_to_return(group: &GroupReport, facts: &Facts) -> bool {
+    rank_of(group, &facts.node).is_some_and(|it| it.why_not.as_deref() == Some("soon"))
 }

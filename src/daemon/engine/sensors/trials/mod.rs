@@ -37,6 +37,8 @@ const INTERVAL: Duration = Duration::from_secs(3);
 /// The intervals while a group waits for a confirmation: at first, and later.
 const ARRIVING: Duration = Duration::from_millis(40);
 const WAITING: Duration = Duration::from_secs(1);
+/// The interval while a failback to this node is pending.
+const RETURNING: Duration = Duration::from_millis(250);
 /// The shortest pause between two turns.
 const PAUSE: Duration = Duration::from_millis(5);
 /// The interval between searches for units and scripts. The status is then read too.
@@ -134,6 +136,7 @@ impl TrialThread {
             is_woken = self.facts.trials.bell.wait(match pace {
                 TrialPace::Settled => INTERVAL,
                 TrialPace::Waiting => WAITING,
+                TrialPace::Returning => RETURNING,
                 TrialPace::Arriving => ARRIVING,
             });
         }

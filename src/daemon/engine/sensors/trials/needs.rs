@@ -39,6 +39,11 @@ pub(super) struct NeedsWatch {
 }
 
 impl NeedsWatch {
+    /// Makes the next comparison due at once.
+    pub(super) fn hurry(&mut self) {
+        self.compared = None;
+    }
+
     pub(super) fn note_start(&mut self) {
         self.sample = None;
     }
