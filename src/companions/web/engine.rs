@@ -40,11 +40,12 @@ impl EngineClient {
     /// The socket cannot be used asynchronously.
     pub(super) fn connect(
         connection: UnixStream,
-    ) -> io::Result<(EngineClient, mpsc::Receiver<EventsReport>)> {
+    ) -> io::Result<(EngineClient, mpsc::UnboundedReceiver<EventsReport>)> {
         connection.set_nonblocking(true)?;
         let (reader, writer) = tokio::net::UnixStream::from_std(connection)?.into_split();
         let (answers, answered) = mpsc::channel(4);
-        let (batches, events) = mpsc::channel(64);
+        // The reader must never wait for room: the consumer may be waiting for a reply behind it.
+        let (batches, events) = mpsc::unbounded_channel();
         tokio::spawn(read(reader, answers, batches));
         Ok((
             EngineClient {
@@ -117,7 +118,7 @@ async fn write(writer: &mut OwnedWriteHalf, request: &ControlRequest) -> Result<
 async fn read(
     reader: OwnedReadHalf,
     answers: mpsc::Sender<String>,
-    batches: mpsc::Sender<EventsReport>,
+    batches: mpsc::UnboundedSender<EventsReport>,
 ) {
     let mut reader = BufReader::new(reader);
     loop {
@@ -130,7 +131,7 @@ async fn read(
             serde_json::from_str::<PushMarker>(&line).is_ok_and(|marker| marker.more.is_some());
         if is_batch {
             if let Ok(events) = serde_json::from_str(&line)
-                && batches.send(events).await.is_err()
+                && batches.send(events).is_err()
             {
                 return;
             }

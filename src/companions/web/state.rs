@@ -470,7 +470,7 @@ impl WebState {
 }
 
 /// Follows the engine's events and status until it exits.
-pub(super) async fn follow(web: Arc<WebState>, mut events: mpsc::Receiver<EventsReport>) {
+pub(super) async fn follow(web: Arc<WebState>, mut events: mpsc::UnboundedReceiver<EventsReport>) {
     if web.engine.follow(&engine_requests::events(0)).await.is_err() {
         return;
     }
@@ -489,7 +489,7 @@ pub(super) async fn follow(web: Arc<WebState>, mut events: mpsc::Receiver<Events
                     web.broadcast(&batch.events);
                 }
                 old &= batch.more;
-                if batch.more {
+                if batch.more || !events.is_empty() {
                     continue;
                 }
             }

@@ -109,3 +109,25 @@ fn status_events_and_report_use_the_language_of_the_locale() {
         assert!(text.contains(expected), "{expected}: {text}");
     }
 }
+
+#[test]
+fn the_page_answers_while_32_groups_move() {
+    let group = |number| {
+        format!(
+            "[[group]]\nname = 'g{number}'\nresources = [{{ address = '10.77.0.{number}/24' }}]\n"
+        )
+    };
+    let scene = pair(&format!(
+        "[page]\nlisten = '0.0.0.0:7694'\n{}",
+        String::from_iter((101..132).map(group))
+    ));
+    for round in 0..8 {
+        for node in ["pi", "laptop"] {
+            let url = format!("http://10.77.0.{}:7694/health", if node == "pi" { 1 } else { 2 });
+            let reply = until(&scene, &[&url], "a server", |reply| round > 0 || reply.status != 0);
+            assert!(reply.status != 0 && !reply.body.contains("not responding"), "{reply:?}");
+        }
+        let owner = scene.status("pi")["groups"][0]["owner"].clone();
+        scene.latido(owner.as_str().unwrap_or("pi"), &["switchover"]);
+    }
+}
