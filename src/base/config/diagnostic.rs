@@ -221,6 +221,8 @@ struct SourceFile {
     text: String,
     /// The remaining secrets, which are looked for at the first diagnostic.
     secrets: OnceCell<FileSecrets>,
+    /// The offset of each line's end.
+    line_ends: Vec<usize>,
 }
 
 /// The files that were read, and their diagnostics.
@@ -237,7 +239,8 @@ impl Diagnostics {
     /// Registers a file and returns its index. Diagnostics quote from `text`.
     pub fn file(&mut self, path: &Path, text: &str) -> usize {
         let (path, text) = (path.to_path_buf(), text.to_string());
-        self.files.push(SourceFile { path, text, secrets: OnceCell::new() });
+        let line_ends = text.match_indices('\n').map(|(at, _)| at).collect();
+        self.files.push(SourceFile { path, text, secrets: OnceCell::new(), line_ends });
         self.files.len() - 1
     }
 
@@ -386,7 +389,7 @@ impl Diagnostics {
         let end = floor_boundary(text, end).max(start);
         let from = text[..start].rfind('\n').map_or(0, |at| at + 1);
         let to = text[start..].find('\n').map_or(text.len(), |at| start + at);
-        let line = text[..from].matches('\n').count() + 1;
+        let line = file.line_ends.partition_point(|end| *end < from) + 1;
         let source = text[from..to].trim_end_matches('\r');
         let source = &source[..floor_boundary(source, SOURCE_MAX)];
         let column = text[from..start].chars().count() + 1;

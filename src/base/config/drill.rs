@@ -32,7 +32,9 @@ impl DrillSchedule {
     /// `is_harmless`: it has no data, and its files and packages agree on its nodes.
     pub fn includes(&self, group: &str, promotions: &[String], is_harmless: bool) -> bool {
         let is_allowed = promotions.iter().all(|it| self.allow.contains(it));
-        self.groups.is_empty() && is_allowed && (is_harmless && promotions.is_empty() || !self.only_untried)
+        self.groups.is_empty()
+            && is_allowed
+            && (is_harmless && promotions.is_empty() || !self.only_untried)
             || self.groups.iter().chain(&self.also).any(|name| name == group)
     }
 

@@ -261,7 +261,13 @@ impl ServerLoop {
     }
 
     fn admit(&mut self, listener: &UnixListener) {
-        while let Ok((stream, _)) = listener.accept() {
+        loop {
+            let stream = match listener.accept() {
+                Ok((stream, _)) => stream,
+                Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => return,
+                // Without descriptors, the socket stays readable.
+                Err(_) => return std::thread::sleep(Duration::from_millis(200)),
+            };
             if stream.set_nonblocking(true).is_err() {
                 continue;
             }
