@@ -7,6 +7,10 @@ use super::{Argument, Message, MessageSource, Reader, Template, ids};
 /// a pattern that uses an argument twice doubles the work at each level.
 const NESTED_MAX: usize = 200;
 
+/// The arguments that are one word of a command that a message advises.
+const COMMAND_WORDS: [&str; 8] =
+    ["group", "name", "disk", "resource", "label", "program", "path", "device"];
+
 /// A piece of a rendered message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TextPiece<'a> {
@@ -27,13 +31,15 @@ impl<'a> TextPiece<'a> {
 pub(super) struct Renderer<'a> {
     reader: Reader<'a>,
     left: usize,
+    /// Between backticks: whether that is a command.
+    code: Option<bool>,
     out: &'a mut dyn FnMut(TextPiece<'_>),
 }
 
 /// In these methods, `is_shown` says that the reader may see any text of the argument at hand.
 impl<'a> Renderer<'a> {
     pub(super) fn of(reader: Reader<'a>, out: &'a mut dyn FnMut(TextPiece<'_>)) -> Renderer<'a> {
-        Renderer { reader, left: NESTED_MAX, out }
+        Renderer { reader, left: NESTED_MAX, code: None, out }
     }
 
     pub(super) fn message(&mut self, message: &Message, is_shown: bool) {
@@ -80,11 +86,23 @@ impl<'a> Renderer<'a> {
             let mark = rest.find([VALUE, SELECT, VARIANT, END]).unwrap_or(rest.len());
             (words, *rest) = rest.split_at(mark);
             if chosen && !words.is_empty() {
+                for after in words.split('`').skip(1) {
+                    let is_command = after.starts_with("latido ") || after.starts_with("sudo ");
+                    self.code = self.code.xor(Some(is_command));
+                }
                 (self.out)(TextPiece::Words(words));
             }
             if let Some(name) = take(rest, VALUE) {
                 let is_shown = self.reader.may_see_argument(&source.id, name);
-                source.argument(name).filter(|_| chosen).inspect(|it| self.value(it, is_shown));
+                match source.argument(name).filter(|_| chosen) {
+                    Some(Argument::Text(text))
+                        if self.code == Some(true) && COMMAND_WORDS.contains(&name) =>
+                    {
+                        let is_shown = is_shown || self.reader.may_see(text);
+                        self.outside(TextPiece::Value(&super::shell_words([&**text])), is_shown);
+                    }
+                    value => _ = value.inspect(|it| self.value(it, is_shown)),
+                }
             } else if let Some(name) = take(rest, SELECT) {
                 let mut open = chosen;
                 while let Some(key) = take(rest, VARIANT) {

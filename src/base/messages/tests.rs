@@ -14,6 +14,15 @@ fn a_message_in_a_message_is_translated_and_outside_text_is_not() {
 }
 
 #[test]
+fn a_name_is_quoted_for_the_shell_only_in_an_advised_command() {
+    let advice = |group: &str| msg!(problem_drill, what = group, group);
+    for text in [English, Spanish].map(|language| advice("shop & mail").render(language)) {
+        assert!(text.contains(": shop & mail.") && text.contains("`latido drill 'shop & mail'`"));
+    }
+    assert!(advice("web-1.lan").contains("`latido drill web-1.lan`"));
+}
+
+#[test]
 fn json_keeps_a_message_and_an_unknown_one_stays_english() {
     let message = msg!(list, items = vec![Some(msg!(span_days, days = 2)), None]);
     let json = serde_json::to_string(&message).unwrap();

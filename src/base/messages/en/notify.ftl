@@ -58,7 +58,7 @@ notify-began = Started: { $time }.{ $lasted ->
     }
 notify-ago = { $span } ago
 notify-without-service = { $group } was unavailable for { $span }.
-notify-fix-node = It has failed on { $node }. Fix it there, then: sudo latido resource clear { $group }
+notify-fix-node = It has failed on { $node }. Fix it there, then: `sudo latido resource clear { $group }`
 notify-acknowledge = This is repeated every { $every } until it is acknowledged: sudo latido notify ack
     '{ $subject }'
 notify-sent-by = Cluster { $cluster }, sent by { $node }.

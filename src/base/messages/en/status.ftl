@@ -69,7 +69,7 @@ status-term = { $count ->
         [true] , moved manually
        *[other] {""}
     }
-status-stopped-by-hand = stopped manually; to start it: latido start --group { $group }
+status-stopped-by-hand = stopped manually; to start it: `latido start --group { $group }`
 status-fence-ready = ready, tested{ $ago ->
         [none] {""}
        *[other] {" "}{ $ago } ago

@@ -167,13 +167,13 @@ copies-better-elsewhere = { $name } is not running on any node: { $node } has ne
     than { $me }, but is not starting it. See `latido status` on { $node }; meanwhile its files are copied
     here.
 copies-unsure-waits = { $name } is not running on any node: { $away } may have newer files. Power on { $away } and
-    start Latido there, or repair the connection. If you cannot: latido sync resolve --group { $name } --keep { $me }
+    start Latido there, or repair the connection. If you cannot: `latido sync resolve --group { $name } --keep { $me }`
 copies-incomplete-waits = { $name } is not running on any node: { $me } does not have all its files, and
     { $away } { $away ->
         [one] is
        *[other] are
     } unreachable. Power on { $away } and start Latido there. If its files are permanently lost, restore a
-    backup here, then: latido sync resolve --group { $name } --keep { $me }
+    backup here, then: `latido sync resolve --group { $name } --keep { $me }`
 copies-conflicts = { $node } has unreviewed conflict copies for { $name }: `latido sync kept --all-nodes`
     lists them, `latido sync resolve` shows the options.
 copies-owner-damaged = { $name } is running on { $node }, where most of its files have disappeared: mount

@@ -56,7 +56,7 @@ notify-began = Inicio: { $time }.{ $lasted ->
     }
 notify-ago = hace { $span }
 notify-without-service = Los clientes estuvieron { $span } sin { $group }.
-notify-fix-node = Ha fallado en { $node }. Corríjalo allí y luego: sudo latido resource clear { $group }
+notify-fix-node = Ha fallado en { $node }. Corríjalo allí y luego: `sudo latido resource clear { $group }`
 notify-acknowledge = Se repite cada { $every } hasta que se confirme: sudo latido notify ack '{ $subject }'
 notify-sent-by = Clúster { $cluster }, enviado por { $node }.
 notify-test-title = prueba desde { $node }

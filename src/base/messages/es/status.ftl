@@ -100,7 +100,7 @@ status-term = { $count ->
         [true] , movido manualmente
        *[other] {""}
     }
-status-stopped-by-hand = detenido manualmente; para arrancarlo: latido start --group { $group }
+status-stopped-by-hand = detenido manualmente; para arrancarlo: `latido start --group { $group }`
 status-fence-ready = listo, probado{ $ago ->
         [none] {""}
        *[other] {" "}hace { $ago }

@@ -182,8 +182,8 @@ copies-unsure-waits = { $name } no se ejecuta en ningún nodo: puede haber archi
     { $name } --keep { $me }
 copies-incomplete-waits = { $name } no se ejecuta en ningún nodo: { $me } no tiene todos sus archivos, y no
     hay contacto con { $away }. Encienda { $away } y arranque Latido allí. Si sus archivos se han perdido para
-    siempre, restaure aquí una copia de seguridad, y después: latido sync resolve --group { $name } --keep
-    { $me }
+    siempre, restaure aquí una copia de seguridad, y después:
+    `latido sync resolve --group { $name } --keep { $me }`
 copies-conflicts = { $node } tiene copias de conflicto de archivos de { $name } que nadie ha revisado:
     `latido sync kept --all-nodes` las enumera, `latido sync resolve` muestra las opciones.
 copies-owner-damaged = { $name } funciona en { $node }, donde han desaparecido casi todos sus archivos:
@@ -195,7 +195,7 @@ copies-standby-incomplete = { $node } todavía no ha recibido todos los archivos
     puede hacerse cargo: `latido sync status` muestra el progreso.
 copies-unsure-serves = { $name } funciona en { $me } con archivos que quizá no estén al
     día: puede haber otros más recientes en { $away }. Encienda { $away } y arranque Latido
-    allí. Si no es posible: latido sync resolve --group { $name } --keep { $me }
+    allí. Si no es posible: `latido sync resolve --group { $name } --keep { $me }`
 sync-column-group = ARCHIVOS DE
 sync-column-state = ESTADO
 sync-line = { $sends ->

@@ -252,7 +252,9 @@ impl GroupTrial {
         match &self.term {
             Some((_, since)) if is_open && since.elapsed() < ARRIVAL => TrialPace::Arriving,
             _ if group.health.drill.is_some() => TrialPace::Arriving,
-            _ if is_about_to_return(group, facts) && !self.record.needs.is_empty() => TrialPace::Returning,
+            _ if is_about_to_return(group, facts) && !self.record.needs.is_empty() => {
+                TrialPace::Returning
+            }
             _ if is_open || self.drilled_at.is_some() || self.arrival.is_some() => {
                 TrialPace::Waiting
             }
