@@ -265,7 +265,7 @@ impl GroupTrial {
     fn publish(&self, facts: &Facts, failures: Vec<Message>, warning: Option<Message>) {
         let what = Observation::FailsFromOutside;
         if facts.obstacles.by(self.index, what, Observer::Ports) != failures {
-            failures.iter().for_each(|why| log_event(Level::Error, &self.config.name, why));
+            failures.iter().for_each(|why| log_event(Level::Warning, &self.config.name, why));
             facts.obstacles.set(self.index, (what, Observer::Ports), failures);
         }
         let before = match warning.clone() {
