@@ -116,9 +116,10 @@ fn a_healthy_standby_serves_for_a_moment_and_the_group_returns() {
 
 #[test]
 fn the_first_failure_returns_the_group_and_is_recorded_with_the_standbys_reason() {
-    let cases: [(PairChange, u64, DrillFault); 5] = [
+    let cases: [(PairChange, u64, DrillFault); 6] = [
         (|pair| pair.handicap(1, "retry-pause"), 0, DrillFault::Start),
         (|pair| pair.runs_on("pi", "failing"), 0, DrillFault::Failing),
+        (|pair| pair.handicap(1, "not-serving"), 0, DrillFault::Failing),
         (|pair| pair.runs_on("laptop", "starting"), 0, DrillFault::Failing),
         (|pair| pair.runs_on("pi", "serving"), 10, DrillFault::Unconfirmed),
         (|_| {}, 59, DrillFault::Slow),

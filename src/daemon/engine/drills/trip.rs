@@ -226,7 +226,12 @@ impl DrillTrip {
             && arrived.is_none_or(|at| view.now < at + TRACKING_GRACE);
         let is_serving = health.state == HealthState::Serving && !group.ports.awaited;
         let has_stopped_serving = self.serving.is_some() && !is_serving;
-        if health.state == HealthState::Failing && !is_catching_up || has_stopped_serving {
+        // A group that has never answered there is still `starting` when the target gives up.
+        let has_given_up =
+            rank.is_some_and(|it| it.heaviest_of(Handicaps::of(&[Handicap::NotServing])).is_some());
+        if (health.state == HealthState::Failing || has_given_up) && !is_catching_up
+            || has_stopped_serving
+        {
             return Some(TripVerdict::Fault(DrillFault::Failing));
         } else if !is_serving {
             return (waited >= self.limit).then_some(TripVerdict::Fault(DrillFault::Slow));
