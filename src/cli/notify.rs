@@ -1,7 +1,7 @@
 //! `latido notify`: the notifications that were sent, and whether their recipients can be reached.
 use super::command::{CommandError, conclude_as};
 use latido_api::history::Record;
-use latido_api::{Client, ControlRequest, Order, WebReport};
+use latido_api::{Client, ControlRequest, Order, WebReport, watched};
 use latido_config::Notify;
 use latido_messages::msg;
 use latido_node::run_dir::DEFAULT_DIR;
@@ -119,6 +119,7 @@ fn acknowledge(place: &Path, subject: &str) -> Result<String, CommandError> {
     // Record the login user, even if they have since become root.
     let me = UnixStream::pair().ok().and_then(|(end, _other)| user::behind(&end));
     let me = me.unwrap_or_else(|| "root".to_owned());
+    watched::acknowledge(&Client::connect(place)?.web()?.place, subject, &me);
     let text = msg!(notify_acknowledged, by = me, subject);
     let (cause, by) = (Some(found.subject.clone()), Some(me));
     let event = Record { cause, by, ..Record::saying("acknowledged", "info", &text) };

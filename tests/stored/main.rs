@@ -37,7 +37,8 @@ fn strings(words: &[&str]) -> Vec<String> {
 fn events(release: &str) -> Vec<history::Record> {
     let places = history::places(&sample(&format!("history-1/{release}")));
     let [place] = &places[..] else { panic!("{places:?}") };
-    history::merge([history::read(place)].into_iter().chain(history::others(place)))
+    let others = history::HistoryTail::of(u64::MAX).others(place);
+    history::merge([history::read(place)].into_iter().chain(others))
 }
 
 #[test]
@@ -68,8 +69,7 @@ fn a_stored_history_has_the_same_outages_with_and_without_periods() {
     for (release, expected) in [("0.1.0", without), ("0.4.0", with)] {
         let span = history::Span { from: 1_799_417_000.0, to: 1_799_418_000.0 };
         let report = history::availability(&events(release), "web", span);
-        let moves =
-            Vec::from_iter(report.moves.iter().map(|(kind, count)| (kind.as_str(), *count)));
+        let moves = Vec::from_iter(report.moves());
         assert_eq!(moves, [("switchover", 1), ("takeover", 1)], "{release}");
         let found = report
             .outages

@@ -188,11 +188,9 @@ pub(super) fn problem(group: &GroupReport, report: &Report) -> Option<Message> {
 }
 
 /// A group's health in a few words: `web is serving on pi`.
-pub fn health_line(group: &crate::report::GroupReport) -> String {
-    let text = format!("{} is {}", group.name, group.health.state);
-    match (&group.owner, group.health.why.as_str()) {
-        (Some(owner), "") => format!("{text} on {owner}"),
-        (None, "") => text,
-        (_, why) => format!("{text} ({why})"),
-    }
+pub fn health_line(group: &GroupReport, report: &Report) -> Message {
+    let why = (!group.health.why.is_empty()).then(|| report.messages.get(&group.health.why));
+    let (state, node) =
+        (group.health.state.as_str(), group.owner.as_ref().filter(|_| why.is_none()));
+    msg!(health_line, group = group.name, state, node, why)
 }

@@ -314,6 +314,9 @@ pub struct GroupReport {
     pub may_still_run_on: Vec<String>,
     /// Whether this node could serve the group's clients.
     pub able: bool,
+    /// Why not, if it lacks a network.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unable: Option<String>,
     /// Whether one of the group's resources fails repeatedly on this node.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub failing: bool,

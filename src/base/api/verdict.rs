@@ -108,8 +108,9 @@ pub fn next_owner<'a>(groups: impl Iterator<Item = &'a GroupReport>) -> Option<M
     let serving = groups.filter(|group| group.health.state == HealthState::Serving);
     let pairs: Vec<_> = serving.map(pair).collect::<Option<_>>()?;
     let (node, peer, ..) = *pairs.first()?;
-    let (distance, state) = pairs.iter().map(|it| it.2.standing()).max()?;
-    let doubt = msg!(page_doubt, state);
+    let (.., trial, group) = pairs.iter().rev().max_by_key(|it| it.2.standing())?;
+    let (distance, state) = trial.standing();
+    let doubt = msg!(page_doubt, state, group = group.name);
     let verdict = match (distance == 0, pairs.iter().all(|it| (it.0, it.1) == (node, peer))) {
         (true, true) => msg!(page_second_ready, node, peer),
         (true, false) => msg!(page_any_ready),

@@ -5,6 +5,7 @@ use latido_messages::Message;
 use latido_messages::MessageTable;
 use latido_messages::msg;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::OpenOptionsExt;
@@ -64,6 +65,9 @@ pub struct WatchesReport {
     pub unattended: usize,
     /// The first few unattended services, each as `WATCH/SERVICE`.
     pub first: Vec<String>,
+    /// The other failing services, each with the user who has acknowledged or disabled it.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub silenced: BTreeMap<String, String>,
     /// Problems of the monitoring itself and expiring certificates, each with its remedy.
     #[serde(rename = "troubles")]
     pub problems: Vec<String>,
@@ -330,6 +334,16 @@ pub fn ask_watcher(place: &Path, commands: &[String]) -> Result<String, Message>
 /// See [`ask_watcher`].
 pub fn ask(place: &Path, commands: &[String]) -> Result<String, String> {
     Ok(ask_watcher(place, commands)?)
+}
+
+/// Acknowledges the failure of a watched service, if the incident `subject` is one and it still
+/// fails. `beside` is as in [`place`].
+pub fn acknowledge(beside: &Path, subject: &str, user: &str) {
+    if let Some((watch, service)) = subject.strip_prefix("watch:").and_then(|it| it.split_once('/'))
+    {
+        let commands = [format!("login {}", escape(user)), format!("ack {watch} {service}")];
+        let _ = ask_watcher(&place(beside), &commands);
+    }
 }
 
 /// Escapes any text as one word of mon's protocol: an unprintable byte becomes a backslash and two

@@ -125,7 +125,8 @@ pub struct Notify {
     /// The start and end of the quiet hours, in minutes after midnight. Only urgent messages are
     /// sent in them.
     pub quiet: Option<(u16, u16)>,
-    /// The reminder interval for open, unacknowledged problems.
+    /// The reminder interval for open, unacknowledged problems; zero for none. Without it, a
+    /// missing node or an outage is repeated daily.
     pub repeat: Option<Duration>,
     /// Also notify when a problem is resolved.
     pub over: bool,

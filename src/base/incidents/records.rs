@@ -9,7 +9,7 @@ use latido_core::id::{GroupId, NodeId, Term};
 use latido_core::io::{Doubt, Event, LinkState, Proof, Reason, StopReason, Subject};
 use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use latido_core::time::Instant;
-use latido_messages::Message;
+use latido_messages::{Message, msg};
 
 /// The names of the group, peer and link that an event refers to.
 pub struct EventNames {
@@ -144,6 +144,9 @@ impl RecordBuilder {
         if let Event::Stopping(id, StopReason::HandOver) = event {
             let returning = self.groups[id.index()].returning.filter(|it| it.0 == at);
             peer = returning.map(|(_, to)| names.node(to).to_owned());
+            if let Some(node) = &peer {
+                message = msg!(event_group_returning, group = names.group(id), node);
+            }
         }
         let since = |from: Option<Instant>| from.map(|from| at.since(from).micros() as f64 / 1e3);
         Some(Record {

@@ -1,7 +1,7 @@
 //! `latido events`: the event history, with causes and durations.
 use super::{HistoryArgs, LoadedHistory, now};
 use crate::cli::command::{CommandError, conclude};
-use latido_api::history::{HEALTH_EVENT, Record, Span, availability, story};
+use latido_api::history::{HEALTH_EVENT, Record, outages, story};
 use latido_api::{Order, span_message};
 use latido_config::parse_duration;
 use latido_messages::{Language, Message, msg};
@@ -12,6 +12,8 @@ use std::time::{Duration, SystemTime};
 
 /// The number of events shown by default.
 const USUAL: usize = 40;
+/// The number of events that are read before the first one that is shown.
+const EARLIER: usize = 10;
 
 /// The number of records that `--follow` keeps to tell which new ones are news.
 const CONTEXT: usize = 500;
@@ -70,17 +72,30 @@ pub(in crate::cli) fn run(args: &EventsArgs) -> ExitCode {
 }
 
 fn show(args: &EventsArgs) -> Result<bool, CommandError> {
-    let LoadedHistory { mut records, mut last, client, .. } = args.whose.read()?;
-    latido_api::history::complete_lengths(&mut records);
     let language = Language::of_locale();
     let wanted = |record: &&Record| {
         args.group.is_none() || record.group == args.group || record.event == "started"
     };
     let from = args.since.map(|since| now() - since.as_secs_f64());
+    let mut history = args.whose.open()?;
+    history.read_until(|read| {
+        // The lines before the first one that is shown have the beginning of its story.
+        let is_before = |it: &Record| from.is_none_or(|from| it.time < from);
+        let counts = |it: &&Record| it.time > read.complete_since && wanted(it) && is_before(it);
+        let needed = EARLIER + if from.is_some() { 0 } else { USUAL };
+        match args.all || args.json {
+            true => read.records.iter().filter(counts).count() >= needed,
+            false => {
+                story(&read.records).rev().filter(|it| counts(&it.record)).nth(needed).is_some()
+            }
+        }
+    })?;
+    let LoadedHistory { mut records, mut last, client, .. } = history;
+    latido_api::history::complete_lengths(&mut records);
     let is_recent = |record: &Record| from.is_none_or(|from| record.time >= from);
-    let chosen = lines(&records, args, language, &|it| wanted(&it) && is_recent(it));
-    let skip = if from.is_some() { 0 } else { chosen.len().saturating_sub(USUAL) };
-    let text = chosen[skip..].concat();
+    let most = if from.is_some() { usize::MAX } else { USUAL };
+    let chosen = lines(&records, (args, language), &|it| wanted(&it) && is_recent(it), most);
+    let text = chosen.concat();
     if chosen.is_empty() && !args.follow && !args.json {
         return Ok(crate::cli::show(&(msg!(history_no_events).render(language) + "\n")));
     }
@@ -98,32 +113,31 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
         last = news.events.iter().map(|it| it.number).fold(last, u64::max);
         records.drain(..records.len().saturating_sub(CONTEXT));
         let is_new = |it: &Record| it.number > printed && news.events.contains(it) && wanted(&it);
-        if !crate::cli::show(&lines(&records, args, language, &is_new).concat()) {
+        if !crate::cli::show(&lines(&records, (args, language), &is_new, usize::MAX).concat()) {
             return Ok(false);
         }
         news = client.next_events()?;
     }
 }
 
-/// The lines for the records that are `wanted`: all of them, or their story.
+/// The last lines for the records that are `wanted`: of all of them, or of their story.
 fn lines(
     records: &[Record],
-    args: &EventsArgs,
-    language: Language,
+    (args, language): (&EventsArgs, Language),
     wanted: &dyn Fn(&Record) -> bool,
+    most: usize,
 ) -> Vec<String> {
     if args.all || args.json {
-        return records
-            .iter()
-            .filter(|it| wanted(it))
-            .map(|it| line(it, args.json, language))
-            .collect();
+        let last = Vec::from_iter(records.iter().rev().filter(|it| wanted(it)).take(most));
+        return last.into_iter().rev().map(|it| line(it, args.json, language)).collect();
     }
-    let mut outages = BTreeMap::new();
-    let reported = story(records).filter(|line| wanted(line.record)).map(|line| {
+    let mut known = BTreeMap::new();
+    let last = Vec::from_iter(story(records).rev().filter(|it| wanted(it.record)).take(most));
+    let reported = last.into_iter().rev().map(|line| {
         let group = line.record.group.as_deref().unwrap_or_default();
-        let all = || availability(records, group, Span { from: 0.0, to: now() }).outages;
-        let lost = line.downtime(outages.entry(group).or_insert_with(all));
+        let all =
+            || Vec::from_iter(outages(records, group, now()).1.into_iter().map(|it| it.outage));
+        let lost = line.downtime(known.entry(group).or_insert_with(all));
         let lost = lost
             .map(|it| span_message(latido_core::time::Duration::from_micros((it * 1e6) as u64)));
         let event = line.sentence();

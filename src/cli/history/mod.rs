@@ -5,8 +5,11 @@ pub(super) mod report;
 
 use super::command::CommandError;
 use latido_api::Client;
-use latido_api::history::{self, Record};
-use std::path::{Path, PathBuf};
+use latido_api::history::{self, HistoryTail, Record};
+use std::path::PathBuf;
+
+/// How many bytes of each ring are read at first.
+const FIRST_TAIL: u64 = 16 << 10;
 
 /// The location of the history.
 #[derive(clap::Args, Clone, Debug)]
@@ -21,8 +24,10 @@ pub(super) struct HistoryArgs {
 
 /// The history, as read from disk and from the daemon.
 pub(super) struct LoadedHistory {
-    /// The events of all nodes that are stored here, oldest first.
+    /// The events of all nodes that were read, oldest first.
     pub(super) records: Vec<Record>,
+    /// Since when those are all that are stored here.
+    pub(super) complete_since: f64,
     /// The number of this node's last event.
     pub(super) last: u64,
     /// The history directories.
@@ -32,8 +37,8 @@ pub(super) struct LoadedHistory {
 }
 
 impl HistoryArgs {
-    /// Reads all stored events, and those that the running daemon has not written yet.
-    pub(super) fn read(&self) -> Result<LoadedHistory, CommandError> {
+    /// Finds the history, without reading it.
+    pub(super) fn open(&self) -> Result<LoadedHistory, CommandError> {
         let mut client = match Client::connect(&self.runtime_dir) {
             Ok(client) => Some(client),
             Err(latido_api::ClientError::NotRunning(_)) => None,
@@ -50,20 +55,43 @@ impl HistoryArgs {
                 self.state_dir.display()
             )));
         }
-        let mut own: Vec<Record> = places.iter().flat_map(|place| history::read(place)).collect();
-        let mut last = own.iter().map(|record| record.number).max().unwrap_or(0);
-        while let Some(client) = &mut client {
-            let fresh = client.events(last, false)?;
-            last = fresh.events.last().map_or(last, |record| record.number);
+        Ok(LoadedHistory { records: Vec::new(), complete_since: f64::MAX, last: 0, places, client })
+    }
+}
+
+impl LoadedHistory {
+    /// Reads ever more of the last events, until they are enough or there are no more.
+    pub(super) fn read_until(
+        &mut self,
+        is_enough: impl Fn(&LoadedHistory) -> bool,
+    ) -> Result<(), CommandError> {
+        let mut bytes = FIRST_TAIL;
+        loop {
+            self.read(HistoryTail::of(bytes))?;
+            if self.complete_since == 0.0 || is_enough(self) {
+                return Ok(());
+            }
+            bytes *= 4;
+        }
+    }
+
+    /// Reads stored events, and those that the running daemon has not written yet.
+    fn read(&mut self, mut tail: HistoryTail) -> Result<(), CommandError> {
+        let mut own = Vec::from_iter(self.places.iter().flat_map(|place| tail.own(place)));
+        self.last = own.iter().map(|record| record.number).max().unwrap_or(0);
+        while let Some(client) = &mut self.client {
+            let fresh = client.events(self.last, false)?;
+            self.last = fresh.events.last().map_or(self.last, |record| record.number);
             own.extend(fresh.events);
             if !fresh.more {
                 break;
             }
         }
         history::settle_times(&mut own);
-        let others = places.iter().flat_map(|place: &PathBuf| history::others(Path::new(place)));
-        let records = history::merge(std::iter::once(own).chain(others));
-        Ok(LoadedHistory { records, last, places, client })
+        let others = self.places.iter().flat_map(|place| tail.others(place));
+        self.records = history::merge(std::iter::once(own).chain(others));
+        self.complete_since = tail.complete_since;
+        Ok(())
     }
 }
 

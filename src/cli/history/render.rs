@@ -66,8 +66,13 @@ fn why(cause: &str) -> Message {
 
 /// The number and total duration of planned or unplanned outages.
 fn sum(one: &ReportRow, planned: bool) -> Message {
-    let count = one.found.outages.iter().filter(|outage| outage.planned == planned).count();
-    msg!(report_outages, count, total = long(one.found.down(planned)))
+    msg!(report_outages, count = one.found.count(planned), total = long(one.found.down(planned)))
+}
+
+/// The time without records, if there is any.
+fn gaps(one: &ReportRow) -> Option<Message> {
+    let total = one.found.unknown_seconds();
+    (total > 0.0).then(|| msg!(report_gaps, total = long(total)))
 }
 
 fn reached(one: &ReportRow) -> Option<Message> {
@@ -115,6 +120,9 @@ pub(super) fn text(
         if found.known.from > wanted.from + 1.0 {
             line(msg!(report_known_since), moment_message(found.known.from));
         }
+        if let Some(gaps) = gaps(one) {
+            line(msg!(report_unknown), gaps);
+        }
         line(msg!(report_unplanned), sum(one, false));
         line(msg!(report_planned), sum(one, true));
         if let Some(outage) = found.longest() {
@@ -122,8 +130,8 @@ pub(super) fn text(
             let why = lasting(why(&outage.cause), outage.lasts).render(language);
             line(Message::default(), format!("({why})").into());
         }
-        if !found.moves.is_empty() {
-            let moves = found.moves.iter().map(|(kind, count)| msg!(report_moves, count, kind));
+        let moves = found.moves().into_iter().map(|(kind, count)| msg!(report_moves, count, kind));
+        if moves.len() > 0 {
             line(msg!(report_moved), Message::join(moves, ", "));
         }
     }
@@ -175,9 +183,10 @@ pub(super) fn html(title: &Message, groups: &[ReportRow], language: Language) ->
     for one in groups {
         let longest = one.found.longest();
         let longest = longest.map(|it| msg!(labelled, label = when(it), text = why(&it.cause)));
+        let served = Message::from(percent(one.found.ratio().unwrap_or(0.0)));
         let cells = [
             one.group.as_str().into(),
-            percent(one.found.ratio().unwrap_or(0.0)).into(),
+            Message::join([served].into_iter().chain(gaps(one)), "; "),
             reached(one).unwrap_or_default(),
             sum(one, false),
             sum(one, true),
@@ -201,24 +210,24 @@ fn escape(text: &str) -> String {
 /// Renders the report as CSV (RFC 4180), with one line per group.
 pub(super) fn csv(groups: &[ReportRow]) -> String {
     let mut text = "group,known_from,known_to,served_percent,objective_percent,unplanned_outages,\
-                    unplanned_s,planned_outages,planned_s,longest_s\r\n"
+                    unplanned_s,planned_outages,planned_s,longest_s,unknown_s\r\n"
         .to_owned();
     for one in groups {
         let found = &one.found;
-        let count = |planned| found.outages.iter().filter(|it| it.planned == planned).count();
         let objective = one.objective.map_or(String::new(), |it| (it.0 * 100.0).to_string());
         let longest = found.longest().map_or(0.0, |outage| outage.span.seconds());
         let _ = write!(
             text,
-            "{},{},{},{:.6},{objective},{},{:.3},{},{:.3},{longest:.3}\r\n",
+            "{},{},{},{:.6},{objective},{},{:.3},{},{:.3},{longest:.3},{:.3}\r\n",
             cell(&one.group),
             moment(found.known.from),
             moment(found.known.to),
             found.ratio().unwrap_or(0.0) * 100.0,
-            count(false),
+            found.count(false),
             found.down(false),
-            count(true),
+            found.count(true),
             found.down(true),
+            found.unknown_seconds(),
         );
     }
     text
@@ -257,7 +266,10 @@ pub(super) fn json(
             "known_to": one.found.known.to,
             "unplanned_s": one.found.down(false),
             "planned_s": one.found.down(true),
-            "moves": one.found.moves,
+            "unplanned": one.found.count(false),
+            "planned": one.found.count(true),
+            "unknown_s": one.found.unknown_seconds(),
+            "moves": one.found.moves(),
             "outages": one.found.outages.iter().map(outage).collect::<Vec<_>>(),
         })
     };

@@ -2,7 +2,9 @@
 use super::{HistoryArgs, now, render};
 use crate::cli::command::{CommandError, conclude};
 use latido_api::Order;
-use latido_api::history::{Availability, Objective, Record, Span, availability, present_state};
+use latido_api::history::{
+    Availability, Objective, OutageArchive, RecordedHistory, Span, companion_place, present_state,
+};
 use latido_api::report::Report;
 use latido_messages::{Language, Message, msg};
 use latido_platform::calendar;
@@ -11,6 +13,8 @@ use std::path::Path;
 use std::process::ExitCode;
 
 const DAY: f64 = 86_400.0;
+/// For how many seconds before the end of an archive the records are read too.
+const OVERLAP: f64 = 1.0;
 
 const AFTER: &str = "\
 Planned outages, such as a switchover or a stop, count as downtime too, because they affect clients.
@@ -71,7 +75,13 @@ pub(in crate::cli) fn run(args: &ReportArgs) -> ExitCode {
 }
 
 fn write(args: &ReportArgs) -> Result<String, CommandError> {
-    let mut found = args.whose.read()?;
+    let mut found = args.whose.open()?;
+    // The last one is the web companion's, which has seen the records of all nodes.
+    let places = found.places.iter().flat_map(|it| [it.clone(), companion_place(it)]);
+    let mut archives = Vec::from_iter(places.filter_map(|it| OutageArchive::file(&it).load()));
+    archives.extend(archives.is_empty().then(OutageArchive::default));
+    found
+        .read_until(|read| archives.iter().all(|it| read.complete_since + OVERLAP < it.until()))?;
     let status = found.client.as_mut().map(latido_api::Client::status).transpose()?;
     let (title, span) = wanted(args, now());
     found.records.extend(status.iter().flat_map(|status| present_state(status, now())));
@@ -81,14 +91,18 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
     }
     // Include groups that have since been removed.
     let noted = found.records.iter().filter(|record| record.event == "group-running");
-    for group in noted.filter_map(|record: &Record| record.group.clone()) {
-        objectives.entry(group).or_insert(None);
+    let noted = noted.filter_map(|record| record.group.as_ref());
+    for group in noted.chain(archives.iter().flat_map(OutageArchive::groups)) {
+        objectives.entry(group.clone()).or_insert(None);
     }
+    let (history, now) = (RecordedHistory::new(&found.records), now());
     let groups = objectives.into_iter().map(|(group, objective)| {
-        let found = availability(&found.records, &group, span);
+        let each = archives.iter().map(|it| history.availability(it, &group, now));
+        let minutes = |it: &Availability| (it.within(span).known_seconds() / 60.0) as u64;
+        let found = each.max_by_key(minutes).unwrap_or_default();
         let lacks = |status: &Report| status.groups.iter().all(|known| known.name != group);
         let found = if status.as_ref().is_some_and(lacks) { found.until_removed() } else { found };
-        ReportRow { group, found, objective }
+        ReportRow { group, found: found.within(span), objective }
     });
     let groups: Vec<ReportRow> = groups.filter(|one| one.found.ratio().is_some()).collect();
     let services: Vec<ReportRow> = found.places.iter().flat_map(|it| services(it, span)).collect();

@@ -45,7 +45,7 @@ fn evaluate(report: &Report) -> (PluginState, String) {
         PluginState::Ok
     };
     texts.extend(health().flat_map(|it| it.warnings.clone()));
-    let groups = report.groups.iter().map(health_line);
+    let groups = report.groups.iter().map(|it| String::from(health_line(it, report)));
     (state, groups.chain(texts).collect::<Vec<_>>().join("; "))
 }
 

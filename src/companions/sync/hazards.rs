@@ -44,6 +44,7 @@ impl FileHazards {
         let patterns = Patterns::new(&sync.exclude);
         for root in roots {
             let Ok(top) = root.metadata() else { continue };
+            let roots = std::slice::from_ref(root);
             visit(root, &top, &mut |path, meta| {
                 left = left.saturating_sub(1);
                 if left == 0 || !patterns.carry(roots, path, meta.is_dir()) {

@@ -93,6 +93,8 @@ pub(crate) struct TickleLoop {
     logged: String,
     started: Instant,
     scan_at: Option<Instant>,
+    /// The kernel's counts before the last search and its time, unless the networks have changed.
+    counted: Option<(Vec<String>, Instant)>,
     asked: Option<Instant>,
     reported: Instant,
 }
@@ -124,14 +126,14 @@ impl TickleLoop {
             logged: String::new(),
             started: now,
             scan_at: Some(now),
+            counted: None,
             asked: None,
             reported: now,
         })
     }
 
     pub(crate) fn turn(&mut self) -> Result<(), ClientError> {
-        let is_scan_due =
-            self.has_address_moved() || self.scan_at.is_some_and(|at| at <= Instant::now());
+        let is_scan_due = self.has_address_moved() || self.may_have_new_connections();
         if is_scan_due {
             self.scan()?;
         }
@@ -155,15 +157,34 @@ impl TickleLoop {
         let mut has_moved = false;
         while let Some(change) = self.monitor.next() {
             has_moved |= match change {
-                NetChange::Address { address, added, .. } => {
+                NetChange::Address { address, added, .. }
+                    if self.settings.addresses.iter().any(|it| it.0 == address) =>
+                {
                     added != self.held.contains_key(&address)
-                        && self.settings.addresses.iter().any(|it| it.0 == address)
                 }
                 NetChange::Overrun => true,
-                NetChange::Link { .. } => false,
+                NetChange::Address { .. } | NetChange::Link { .. } => {
+                    self.counted = None;
+                    false
+                }
             };
         }
         has_moved
+    }
+
+    /// Whether it is time for a search, and the kernel's counts do not show it to be needless.
+    fn may_have_new_connections(&mut self) -> bool {
+        let now = Instant::now();
+        if self.scan_at.is_none_or(|at| at > now) {
+            return false;
+        }
+        // Together with the next report, which saves a wake-up.
+        self.scan_at =
+            Some(if now < self.reported + SECOND { self.reported } else { now } + SECOND);
+        let Some((counts, at)) = &self.counted else { return true };
+        scan::has_containers(&self.inner)
+            || now > *at + SCAN_PAUSE.1
+            || scan::tcp_counts().as_ref() != Some(counts)
     }
 
     /// Brings the list up to date. The connections of an address that has left only grow, because
@@ -171,6 +192,7 @@ impl TickleLoop {
     fn scan(&mut self) -> Result<(), ClientError> {
         let begun = processor_time();
         self.scan_at = Some(Instant::now() + SECOND);
+        self.counted = scan::tcp_counts().map(|counts| (counts, Instant::now()));
         let Some(before) = self.networks() else { return Ok(()) };
         let inner = before.inner(&self.settings.floating);
         let either = [std::mem::take(&mut self.inner), inner.clone()].concat();

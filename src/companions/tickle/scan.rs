@@ -71,6 +71,20 @@ pub(crate) fn ends_within(connection: &TranslatedTcp, inner: &[IfAddress]) -> bo
     inner.iter().any(|network| network.subnet_contains(connection.target))
 }
 
+/// The kernel's counts of opened, failed, reset and established TCP connections. While they stay
+/// the same, no socket has been added. Reading them costs far less than a search.
+pub(crate) fn tcp_counts() -> Option<Vec<String>> {
+    let counters = std::fs::read_to_string("/proc/net/snmp").ok()?;
+    let values = counters.lines().rfind(|line| line.starts_with("Tcp:"))?;
+    // In the order of RFC 4022: from tcpActiveOpens to tcpCurrEstab.
+    Some(values.split(' ').skip(5).take(5).map(str::to_owned).collect())
+}
+
+/// Whether containers have networks here. Their connections are not among [`tcp_counts`].
+pub(crate) fn has_containers(inner: &[IfAddress]) -> bool {
+    inner.iter().any(|it| it.prefix < if it.address.is_ipv4() { 32 } else { 128 })
+}
+
 /// What one search has found.
 pub(crate) struct FoundConnections {
     pub(crate) connections: BTreeSet<TcpEnds>,

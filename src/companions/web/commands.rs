@@ -1,38 +1,65 @@
 //! Commands of logged-in users.
 use super::exchange;
-use super::page::FormAction;
+use super::page::{self, FormAction};
 use super::state::WebState;
+use super::view::View;
 use latido_api::history::Record;
-use latido_api::{ControlRequest, Order};
+use latido_api::{ControlRequest, Order, watched};
 use latido_messages::{Message, msg};
-use std::sync::Arc;
-use std::time::Duration;
+use latido_platform::thread::lock;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
 
 /// Delay before a disruptive command, so that the reply leaves before the page's address moves.
 const REPLY_DELAY: Duration = Duration::from_millis(200);
+/// How long the page shows a refused command.
+const REFUSAL_SHOWN: Duration = Duration::from_secs(60);
+
+/// The refusal of each user's last command, if that was a delayed one, and its time.
+#[derive(Default)]
+pub(super) struct CommandRefusals(Mutex<BTreeMap<String, (Message, Instant)>>);
+
+impl CommandRefusals {
+    pub(super) fn of(&self, user: &str) -> Option<Message> {
+        let all = lock(&self.0);
+        all.get(user).filter(|(_, at)| at.elapsed() < REFUSAL_SHOWN).map(|(why, _)| why.clone())
+    }
+}
 
 /// Runs a form's command on its target node. A command that interrupts a group is delayed, and its
-/// refusal appears on the page later.
+/// refusal appears on the user's page.
 ///
 /// # Errors
-/// The command is unknown or was refused.
+/// The command is unknown or was refused, or the state that the user has confirmed has changed.
 pub(super) async fn execute(
     web: &Arc<WebState>,
     user: &str,
     action: &FormAction,
 ) -> Result<(), Message> {
     let request = request(user, action)?;
+    lock(&web.refusals.0).remove(user);
+    web.refresh().await;
+    if page::is_outdated(&View::of(web), action) {
+        return Err(msg!(web_action_outdated));
+    }
+    if action.what == "acknowledge" {
+        let (place, names) =
+            (web.settings.place.clone(), [&action.subject, user].map(String::from));
+        let silence = move || watched::acknowledge(&place, &names[0], &names[1]);
+        let _ = tokio::task::spawn_blocking(silence).await;
+    }
     if ![Order::Takeover, Order::Standby, Order::Failback, Order::RestartResource]
         .contains(&request.command)
     {
         return send(web, action, request).await;
     }
-    let (web, action) = (web.clone(), action.clone());
+    let (web, action, user) = (web.clone(), action.clone(), user.to_owned());
     tokio::spawn(async move {
         tokio::time::sleep(REPLY_DELAY).await;
         if let Err(why) = send(&web, &action, request).await {
-            let label = format!("{} {}", action.what, action.group);
-            web.refuse(msg!(labelled, label, text = why));
+            lock(&web.refusals.0).insert(user, (why, Instant::now()));
+            web.update_pages();
         }
     });
     Ok(())

@@ -76,7 +76,7 @@ pub(super) struct PeerUpdate {
     #[serde(rename = "news")]
     pub(super) changes: u64,
     /// The cluster status as the sender sees it.
-    pub(super) status: Option<Report>,
+    pub(super) status: Option<Arc<Report>>,
     /// The age of the status, in seconds. It grows if the sender's engine hangs.
     pub(super) age: f64,
     /// The sender's events since the last request.
@@ -147,7 +147,7 @@ pub(super) async fn answer(web: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8>
     let since = if query.since > update.last { 0 } else { query.since };
     update.events = web.own_since(since, BATCH);
     if let Some((report, age)) = web.status() {
-        (update.status, update.age) = (Some((*report).clone()), age.as_secs_f64());
+        (update.status, update.age) = (Some(report), age.as_secs_f64());
     }
     update.channels = web.notifier.peer_report();
     update.names = web.names.peer_report();
@@ -177,7 +177,7 @@ fn booted() -> f64 {
 
 /// Polls every peer until the process exits.
 pub(super) async fn run(web: Arc<WebState>) {
-    for node in web.others().into_keys() {
+    for node in web.each_peer(|name, _| name.to_owned()) {
         tokio::spawn(ask(web.clone(), node));
     }
 }
@@ -295,9 +295,10 @@ async fn poll_connection(web: &Arc<WebState>, node: &str) -> Result<(), Message>
     let poll = async {
         let mut had_problems = true;
         loop {
+            let asked = Instant::now();
             let update = send(web, &mut connection, &next_poll(web, node)).await?;
-            let relay = latido_api::problems::relay(node, update.status.as_ref());
-            take(web, node, update);
+            let relay = latido_api::problems::relay(node, update.status.as_deref());
+            take(web, node, update, asked);
             let has_problems = !relay.problems.is_empty();
             if std::mem::replace(&mut had_problems, has_problems) || has_problems {
                 web.engine.order(&relay).await;
@@ -344,8 +345,8 @@ async fn send(
     timeout(SILENT_AFTER, work).await.map_err(|_| msg!(web_peer_silent))?
 }
 
-/// Stores a peer's update.
-pub(super) fn take(web: &Arc<WebState>, node: &str, mut update: PeerUpdate) {
+/// Stores a peer's update, which was requested at the time `asked`.
+pub(super) fn take(web: &Arc<WebState>, node: &str, mut update: PeerUpdate, asked: Instant) {
     if web.logouts.merge(std::mem::take(&mut update.logouts)) {
         tokio::spawn(web.logouts.save());
         // Pass the logouts on: a third node may not reach the node where they happened.
@@ -363,6 +364,7 @@ pub(super) fn take(web: &Arc<WebState>, node: &str, mut update: PeerUpdate) {
             if update.last < other.records.last().map_or(0, |record| record.number) {
                 other.records.clear();
             }
+            let clocks = other.clock.undelayed(clocks, asked.elapsed().as_secs_f64());
             let stored = other.clock.take(&mut other.records, events, update.last, clocks);
             let excess = other.records.len().saturating_sub(super::state::RECORDS_MAX);
             other.records.drain(..excess);

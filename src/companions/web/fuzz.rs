@@ -29,9 +29,9 @@ pub fn exchange(data: &[u8]) {
     let (node, nodes) = ("pi".to_owned(), vec!["pi".to_owned(), "laptop".to_owned()]);
     let known = WebReport { node, nodes, place: "/nonexistent".into(), ..WebReport::default() };
     let web = Arc::new(WebState::new(known, engine));
-    let status = update.status.clone().map(Arc::new);
-    exchange::take(&web, "laptop", update.clone());
-    exchange::take(&web, "laptop", update);
+    let status = update.status.clone();
+    exchange::take(&web, "laptop", update.clone(), std::time::Instant::now());
+    exchange::take(&web, "laptop", update, std::time::Instant::now());
     let view = View { status, ..View::of(&web) };
     for language in [Language::English, Language::Spanish] {
         let text = page::part(&view, language.into()).to_ascii_lowercase();

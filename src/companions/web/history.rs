@@ -1,22 +1,59 @@
-//! History statistics for pages and metrics, computed once for all clients.
+//! The archive of outages, and the statistics for pages and metrics, computed once for all clients.
 use super::state::WebState;
-use super::view::{EVENTS, GroupUptime, now};
-use latido_api::history::{Objective, Record, Span, availability, complete_lengths, present_state};
+use super::view::{GroupUptime, now};
+use latido_api::history::{
+    Objective, OutageArchive, Record, RecordedHistory, Span, complete_lengths, present_state, story,
+};
+use latido_messages::Message;
 use latido_platform::thread::lock;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 const DAY: f64 = 86_400.0;
+/// The number of events on the page.
+const EVENTS: usize = 28;
 /// Seconds for which statistics are cached. They change even without events, as during an outage.
 const CACHE_TTL: f64 = 20.0;
+/// The pause between an event and an update of the archive, in which the peers' records arrive.
+const ARCHIVE_DELAY: Duration = Duration::from_secs(1);
 
 /// Recent events, and the availability of the groups.
 #[derive(Debug, Default)]
 pub(super) struct HistoryStats {
     /// The last events of all nodes, newest first.
-    pub(super) events: Vec<Record>,
-    pub(super) served: Vec<GroupUptime>,
+    pub(super) events: Arc<[ShownEvent]>,
+    pub(super) served: Arc<[GroupUptime]>,
     /// Availability for the metrics: group, window label and ratio.
     pub(super) ratios: Vec<(String, &'static str, f64)>,
+}
+
+/// A line of the list of events.
+#[derive(Clone, Debug)]
+pub(super) struct ShownEvent {
+    /// Its node and its number there.
+    pub(super) id: String,
+    pub(super) time: f64,
+    pub(super) sentence: Message,
+    /// The seconds of the outage that it has ended.
+    pub(super) downtime: Option<f64>,
+}
+
+impl ShownEvent {
+    /// The last lines of the story in a history, newest first.
+    pub(super) fn last(history: &[Record], served: &[GroupUptime]) -> Arc<[ShownEvent]> {
+        let lines = story(history).rev().take(EVENTS).map(|line| {
+            let Record { number, node, time, group, .. } = line.record;
+            let past = served.iter().find(|it| Some(&it.group) == group.as_ref());
+            let downtime = past.and_then(|it| line.downtime(&it.whole.outages));
+            ShownEvent {
+                id: format!("{number}-{node}"),
+                time: *time,
+                sentence: line.sentence(),
+                downtime,
+            }
+        });
+        lines.collect()
+    }
 }
 
 #[derive(Default)]
@@ -49,19 +86,44 @@ impl WebState {
         let stored = history.len();
         history
             .extend(status.iter().flat_map(|(it, age)| present_state(it, now - age.as_secs_f64())));
-        let mut stats = HistoryStats::default();
+        let (recorded, archive) = (RecordedHistory::new(&history), lock(&self.archive).clone());
+        let (mut served, mut ratios) = (Vec::new(), Vec::new());
         for group in status.iter().flat_map(|(report, _)| &report.groups) {
             let (name, objective) = (&group.name, group.objective.map(Objective));
-            stats.served.push(GroupUptime::of(&history, name, objective, now));
+            let all = recorded.availability(&archive, name, now);
             for (window, days) in [("1d", 1.0), ("30d", 30.0), ("90d", 90.0)] {
-                let span = Span { from: now - days * DAY, to: now };
-                let ratio = availability(&history, name, span).ratio();
-                stats.ratios.extend(ratio.map(|ratio| (name.clone(), window, ratio)));
+                let ratio = all.within(Span { from: now - days * DAY, to: now }).ratio();
+                ratios.extend(ratio.map(|ratio| (name.clone(), window, ratio)));
             }
+            served.push(GroupUptime::of(&history, (name, &all), objective, now));
         }
         history.truncate(stored);
         complete_lengths(&mut history);
-        stats.events = history.into_iter().rev().take(EVENTS).collect();
-        stats
+        HistoryStats { events: ShownEvent::last(&history, &served), served: served.into(), ratios }
+    }
+}
+
+/// Keeps the archive up to date, until the process exits.
+pub(super) async fn keep_archive(web: Arc<WebState>) {
+    let mut events = web.events();
+    loop {
+        let mark = web.last_known().into_iter().fold(0, u64::wrapping_add);
+        if web.has_history() && OutageArchive::is_due(lock(&web.archive).mark(), mark) {
+            let web = web.clone();
+            let _ = tokio::task::spawn_blocking(move || update_archive(&web, mark)).await;
+        }
+        let _ = events.recv().await;
+        tokio::time::sleep(ARCHIVE_DELAY).await;
+        events = events.resubscribe();
+    }
+}
+
+fn update_archive(web: &WebState, mark: u64) {
+    let mut archive = OutageArchive::clone(&lock(&web.archive));
+    archive.update(&web.history(), mark, now());
+    let (archive, file) = (Arc::new(archive), OutageArchive::file(&web.settings.place));
+    *lock(&web.archive) = archive.clone();
+    if let Err(error) = file.write(&archive) {
+        println!("cannot save the outages in {}: {error}", file.path().display());
     }
 }

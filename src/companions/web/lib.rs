@@ -110,6 +110,7 @@ async fn serve(connection: UnixStream, settings: WebReport) -> CompanionExit {
     }
     let web = Arc::new(WebState::new(settings, engine));
     tokio::spawn(exchange::run(web.clone()));
+    tokio::spawn(history::keep_archive(web.clone()));
     tokio::spawn(ddns::run(web.clone()));
     tokio::spawn(notify::run(web.clone()));
     tokio::spawn(server::run(web.clone()));

@@ -113,9 +113,9 @@ pub(super) async fn text(web: &WebState, open: bool) -> String {
         balance::write(&mut out, balance.as_ref().map_or(&[], |it| &it.services));
     }
     out.family("latido_desk_up", MetricKind::Gauge, "Whether a peer's web companion is reachable.");
-    for (name, other) in web.others() {
-        out.put("latido_desk_up", &[("node", &name)], flag(other.is_reachable()));
-    }
+    web.each_peer(|name, other| {
+        out.put("latido_desk_up", &[("node", name)], flag(other.is_reachable()));
+    });
     event_counts(&mut out, web);
     services::watches(&mut out, web).await;
     if open {

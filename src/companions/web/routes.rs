@@ -87,6 +87,8 @@ struct WebRequest<'a> {
     head: HeaderMap,
     origin: RequestOrigin,
     query: FormFields,
+    /// The filter of the watches' page, if the request is for that page or comes from it.
+    watches: Option<WatchFilter>,
     session: Option<Session>,
     language: Language,
     /// See [`public_names`].
@@ -134,7 +136,9 @@ pub(super) async fn answer(
         web.users(USERS_LOGIN_AGE).await;
     }
     let (head, method, names) = (head.headers, head.method, public_names(web));
-    let parsed = WebRequest { web, peer, head, origin, query, session, language, names };
+    let is_of_watches = path.starts_with("/watch") || query.contains_key("page");
+    let watches = is_of_watches.then(|| WatchFilter::of(&|name| query.get(name).cloned()));
+    let parsed = WebRequest { web, peer, head, origin, query, watches, session, language, names };
     match (method, path.as_str()) {
         (Method::GET | Method::HEAD, "/metrics") if scope.metrics && !parsed.denies_metrics() => {
             web.refresh().await;
@@ -154,7 +158,7 @@ pub(super) async fn answer(
 
 impl WebRequest<'_> {
     fn view(&self) -> View {
-        view(self.web, self.session.as_ref())
+        view(self.web, self.session.as_ref(), self.watches.as_ref())
     }
 
     fn reader(&self) -> Reader<'_> {
@@ -190,7 +194,8 @@ impl WebRequest<'_> {
             }
             "/watches" if self.web.settings.watches => {
                 let (view, known) = (self.view(), watches::overview(self.web).await);
-                let page = WatchesPage { view: &view, known: &known, filter: &self.filter() };
+                let filter = &self.watches.clone().unwrap_or_default();
+                let page = WatchesPage { view: &view, known: &known, filter };
                 let names = [&self.names[..], &page.hosts()].concat();
                 let reader = reader(self.language, self.session.as_ref(), &names);
                 self.html(StatusCode::OK, page.whole(reader))
@@ -198,10 +203,6 @@ impl WebRequest<'_> {
             "/follow" => self.follow(),
             _ => self.refuse(StatusCode::NOT_FOUND, &msg!(web_no_such_page)),
         }
-    }
-
-    fn filter(&self) -> WatchFilter {
-        WatchFilter::of(&|name| self.query.get(name).cloned())
     }
 
     fn must_log_in(&self) -> bool {
@@ -254,9 +255,10 @@ impl WebRequest<'_> {
         let session = self.session.clone();
         let key = cookie(&self.head, SESSION).filter(|_| session.is_some()).map(str::to_owned);
         let mut changes = web.changes();
-        let filter = self.query.contains_key("page").then(|| self.filter());
+        let filter = self.watches.clone();
         tokio::spawn(async move {
             let mut last = String::new();
+            web.refresh().await;
             loop {
                 // End the stream after a logout, or when the user is removed.
                 if let Some(key) = &key
@@ -264,7 +266,8 @@ impl WebRequest<'_> {
                 {
                     return;
                 }
-                let (view, names) = (view(&web, session.as_ref()), public_names(&web));
+                let (view, names) =
+                    (view(&web, session.as_ref(), filter.as_ref()), public_names(&web));
                 let part = match &filter {
                     None => page::part(
                         &View { balance: balance::report(&web).await, ..view },
@@ -316,6 +319,7 @@ impl WebRequest<'_> {
             state: get("state"),
             minutes: get("for"),
             subject: get("subject"),
+            seen: get("seen"),
         };
         match path {
             "/logout" => {
@@ -330,20 +334,12 @@ impl WebRequest<'_> {
                 let (what, subject) = action.what.split_once(' ').unwrap_or_default();
                 match watches::execute(self.web, &session.user, [what, subject, &get("why")]).await
                 {
-                    Ok(()) => {
-                        let mut answer = self.redirect("/");
-                        let (language, filter) = (self.language.code(), self.filter().query());
-                        set_header(
-                            &mut answer,
-                            LOCATION,
-                            &format!("/watches?lang={language}{filter}"),
-                        );
-                        answer
-                    }
+                    Ok(()) => self.redirect("/"),
                     Err(why) => self.refuse(StatusCode::CONFLICT, &why),
                 }
             }
             "/ask" => {
+                self.web.refresh().await;
                 let text = page::confirm(&self.view(), self.reader(), &action);
                 self.html(StatusCode::OK, text)
             }
@@ -419,13 +415,17 @@ impl WebRequest<'_> {
         answer
     }
 
+    /// Redirects with the chosen language and the watches' filter. `/` is the page that the user
+    /// has come from.
     fn redirect(&self, path: &str) -> WebResponse {
         let mut answer = plain(StatusCode::SEE_OTHER, HTML, "");
-        let language = self.query.get("lang").map_or(String::new(), |word| match word.as_str() {
-            "es" => "?lang=es".to_owned(),
-            _ => "?lang=en".to_owned(),
-        });
-        set_header(&mut answer, LOCATION, &format!("{path}{language}"));
+        let (path, place) = match &self.watches {
+            Some(filter) if path == "/" => ("/watches", filter.query()),
+            filter => (path, filter.as_ref().map(WatchFilter::place).unwrap_or_default()),
+        };
+        let language = self.query.get("lang").map(|_| format!("&lang={}", self.language.code()));
+        let query = (language.unwrap_or_default() + &place).replacen('&', "?", 1);
+        set_header(&mut answer, LOCATION, &format!("{path}{query}"));
         answer
     }
 
@@ -455,10 +455,12 @@ impl WebRequest<'_> {
 }
 
 /// The data that a page shows to this session.
-fn view(web: &WebState, session: Option<&Session>) -> View {
-    let mut view = View::of(web);
+fn view(web: &WebState, session: Option<&Session>, watches: Option<&WatchFilter>) -> View {
+    let mut view =
+        View { place: watches.map(WatchFilter::place).unwrap_or_default(), ..View::of(web) };
     if let Some(session) = session {
         (view.user, view.token) = (Some(session.user.clone()), session.token.clone());
+        view.refusal = web.refusals.of(&session.user);
     }
     view
 }

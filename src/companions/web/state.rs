@@ -1,5 +1,6 @@
 //! The web companion's shared state: this node's status and events, and those of its peers.
 use super::balance::BalanceCache;
+use super::commands::CommandRefusals;
 use super::ddns::DdnsState;
 use super::engine::EngineClient;
 use super::engine_requests;
@@ -12,7 +13,7 @@ use super::tls::{PageCertificate, PemFiles};
 use super::view::{JITTER, now};
 use super::watches::OverviewCache;
 use latido_api::health::HealthState;
-use latido_api::history::{self, Record};
+use latido_api::history::{self, OutageArchive, Record};
 use latido_api::report::Report;
 use latido_api::{ControlReply, ControlRequest, EventsReport, Order, WebReport};
 use latido_messages::{Message, msg};
@@ -30,8 +31,6 @@ const IDLE_POLL: Duration = Duration::from_secs(10);
 const ACTIVE_POLL: Duration = Duration::from_secs(1);
 /// A status younger than this is not refreshed.
 const FRESH: Duration = Duration::from_millis(500);
-/// How long the page shows a refused command.
-const REFUSAL_SHOWN: Duration = Duration::from_secs(60);
 /// How long to wait for the peers to confirm a change.
 const SHARE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The maximum number of records kept in memory per node.
@@ -83,10 +82,10 @@ pub(super) struct WebState {
     unserved: Mutex<BTreeMap<String, Message>>,
     /// When [`WebState::refresh`] last queried the engine.
     refreshed: tokio::sync::Mutex<Option<Instant>>,
-    /// The last refusal of a delayed command, and its time.
-    refused: Mutex<Option<(Message, Instant)>>,
+    pub(super) refusals: CommandRefusals,
     counts: Mutex<EventCounts>,
     pub(super) stats_cache: StatsCache,
+    pub(super) archive: Mutex<Arc<OutageArchive>>,
 }
 
 /// Counters of this node's events since the companion started.
@@ -99,7 +98,7 @@ struct EventCounts {
 }
 
 /// The state of a peer, as received from its web companion.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct PeerState {
     /// Its latest update, and when that arrived.
     pub(super) last_update: Option<(Arc<PeerUpdate>, Instant)>,
@@ -136,6 +135,9 @@ impl WebState {
             keys: Mutex::new(settings.keys.clone()),
             pem: Mutex::new(PemFiles::of(&settings)),
             logouts: Logouts::load(&settings.place),
+            archive: Mutex::new(
+                OutageArchive::file(&settings.place).load().unwrap_or_default().into(),
+            ),
             settings,
             engine,
             status: Mutex::default(),
@@ -160,7 +162,7 @@ impl WebState {
             own_pages: Mutex::default(),
             unserved: Mutex::default(),
             refreshed: tokio::sync::Mutex::default(),
-            refused: Mutex::default(),
+            refusals: CommandRefusals::default(),
             counts: Mutex::default(),
             stats_cache: StatsCache::default(),
         }
@@ -330,17 +332,10 @@ impl WebState {
         }
     }
 
-    /// Shows the refusal of a command on the page for a while.
-    pub(super) fn refuse(&self, why: Message) {
-        *lock(&self.refused) = Some((why, Instant::now()));
-        self.update_pages();
-    }
-
     /// The companion's own problems, with their remedies.
     pub(super) fn problems(&self) -> Vec<Message> {
-        let refused = lock(&self.refused).clone().filter(|(_, at)| at.elapsed() < REFUSAL_SHOWN);
-        let mut all: Vec<Message> = refused.map(|(why, _)| why).into_iter().collect();
-        all.extend(self.settings.problems.iter().map(|text| self.settings.messages.get(text)));
+        let configured = self.settings.problems.iter().map(|it| self.settings.messages.get(it));
+        let mut all = Vec::from_iter(configured);
         let others = lock(&self.others);
         all.extend(others.iter().filter(|(_, other)| !other.is_reachable()).filter_map(
             |(name, other)| {
@@ -384,7 +379,8 @@ impl WebState {
     /// Up to `most` local records after `number`.
     pub(super) fn own_since(&self, number: u64, most: usize) -> Vec<Record> {
         let own = lock(&self.own);
-        own.iter().filter(|record| record.number > number).take(most).cloned().collect()
+        let first = own.partition_point(|record| record.number <= number);
+        own[first..].iter().take(most).cloned().collect()
     }
 
     /// The merged history of all nodes, oldest first.
@@ -402,8 +398,9 @@ impl WebState {
         work(&lock(&self.own), &lock(&self.others))
     }
 
-    pub(super) fn others(&self) -> BTreeMap<String, PeerState> {
-        lock(&self.others).clone()
+    /// Runs `work` on each peer's name and state.
+    pub(super) fn each_peer<T>(&self, mut work: impl FnMut(&str, &PeerState) -> T) -> Vec<T> {
+        lock(&self.others).iter().map(|(name, other)| work(name, other)).collect()
     }
 
     /// Runs `work` on a peer's state. Returns `None` for an unknown node.

@@ -1,7 +1,8 @@
 //! A snapshot of the data that a page shows.
+use super::history::ShownEvent;
 use super::state::WebState;
 use latido_api::balance::BalanceReport;
-use latido_api::history::{Availability, Day, Objective, Record, Span, availability};
+use latido_api::history::{Availability, Day, Objective, Outage, Record, Span};
 use latido_api::report::Report;
 use latido_messages::Message;
 use latido_platform::calendar::day_start;
@@ -13,8 +14,8 @@ use std::time::{Duration, SystemTime};
 
 /// The number of days of availability shown on the page.
 const DAYS: i32 = 90;
-/// The number of events shown on the page.
-pub(super) const EVENTS: usize = 60;
+/// The number of a group's outages that the page lists.
+const OUTAGES: usize = 10;
 
 /// Seconds by which a time computed from a report may vary, because reports use whole seconds.
 pub(super) const JITTER: f64 = 2.0;
@@ -38,13 +39,17 @@ pub(super) struct View {
     /// The other nodes.
     pub(super) others: Vec<PeerView>,
     /// The last events of all nodes, newest first.
-    pub(super) events: Vec<Record>,
+    pub(super) events: Arc<[ShownEvent]>,
     /// The availability of each group.
-    pub(super) served: Vec<GroupUptime>,
+    pub(super) served: Arc<[GroupUptime]>,
     /// The logged-in user.
     pub(super) user: Option<String>,
     /// The CSRF token for forms.
     pub(super) token: String,
+    /// The refusal of this user's last command, for a while.
+    pub(super) refusal: Option<Message>,
+    /// The query parameters that lead back to the present page, each preceded by `&`.
+    pub(super) place: String,
     pub(super) has_users: bool,
     /// The subject and headline of each unacknowledged incident.
     pub(super) open: Vec<(String, Message)>,
@@ -75,6 +80,11 @@ pub(super) struct GroupUptime {
     pub(super) days: Vec<Day>,
     /// The total over those days.
     pub(super) whole: Availability,
+    /// The share of that time in which it was served, and the seconds in which it was not.
+    pub(super) ratio: Option<f64>,
+    pub(super) down: f64,
+    /// The outages to list, unplanned ones first and then by age, and how many more there are.
+    pub(super) listed: (Vec<Outage>, usize),
     /// When it started on each node that has recorded no stop since, in Unix seconds.
     pub(super) began: BTreeMap<String, f64>,
 }
@@ -89,21 +99,21 @@ impl View {
     pub(super) fn of(web: &WebState) -> View {
         let (status, age) = web.status().unzip();
         let past = web.history_stats();
-        let others = web.others().into_iter().map(|(name, other)| {
-            let reachable = other.is_reachable();
-            let (update, heard) = other.last_update.filter(|_| reachable).unzip();
+        let others = web.each_peer(|name, other| {
+            let (update, heard) =
+                other.last_update.as_ref().filter(|_| other.is_reachable()).cloned().unzip();
             let before = update.as_ref().map_or(0.0, |update| update.age.clamp(0.0, 1e9));
             let age = heard.map(|at| at.elapsed()).unwrap_or_default();
             let age = age + Duration::from_secs_f64(before);
-            let status = update.and_then(|update| update.status.clone()).map(Arc::new);
-            PeerView { name, status, age }
+            let status = update.and_then(|update| update.status.clone());
+            PeerView { name: name.to_owned(), status, age }
         });
         View {
             node: web.node().to_owned(),
             cluster: web.settings.cluster.clone(),
             now: now(),
             age: age.unwrap_or_default(),
-            others: others.collect(),
+            others,
             events: past.events.clone(),
             served: past.served.clone(),
             has_users: web.has_users(),
@@ -124,18 +134,25 @@ pub(super) fn now() -> f64 {
 }
 
 impl GroupUptime {
-    /// Computes the last 90 days, including today, from the merged history.
+    /// Computes the last 90 days, including today, from the merged history and all that is known.
     pub(super) fn of(
         history: &[Record],
-        group: &str,
+        (group, all): (&str, &Availability),
         objective: Option<Objective>,
         now: f64,
     ) -> GroupUptime {
         let start = |number: i32| day_start(now, number + 1 - DAYS);
-        let whole = availability(history, group, Span { from: start(0), to: now });
+        let whole = all.within(Span { from: start(0), to: now });
         let day = |number| whole.day(Span { from: start(number), to: start(number + 1).min(now) });
         let days = (0..DAYS).map(day).collect();
+        let mut listed = Vec::from_iter(whole.outages.iter().rev());
+        listed.sort_by_key(|outage| outage.planned);
+        let listed = Vec::from_iter(listed.into_iter().take(OUTAGES).cloned());
+        let more = (whole.count(true) + whole.count(false)) as usize - listed.len();
         GroupUptime {
+            ratio: whole.ratio(),
+            down: whole.down(true) + whole.down(false),
+            listed: (listed, more),
             group: group.to_owned(),
             objective,
             days,
@@ -174,7 +191,8 @@ mod tests {
     fn the_days_of_the_bar_follow_summer_time() {
         if latido_testing::is_in_central_europe("the_days_of_the_bar_follow_summer_time") {
             // The 27th of October 2026, at 12:00.
-            let days = GroupUptime::of(&[], "web", None, 1_793_098_800.0).days;
+            let days =
+                GroupUptime::of(&[], ("web", &Availability::default()), None, 1_793_098_800.0).days;
             let hours: Vec<f64> = days.iter().map(|day| day.span.seconds() / 3600.0).collect();
             assert_eq!(hours[86..], [24.0, 25.0, 24.0, 12.0]);
         }

@@ -346,6 +346,7 @@ impl AccountSite<'_> {
             is_reachable: peer.at.is_some_and(|at| now < at + 5 * SECOND),
             channels: &peer.channels,
             status: None,
+            status_age: 0.0,
             ago: seconds(now - peer.at.unwrap_or(now)),
         });
         companion.notifier.read(&NotifierInputs {

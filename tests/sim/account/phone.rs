@@ -29,7 +29,7 @@ pub(super) fn channel() -> NotifyChannel {
         groups: Vec::new(),
         gather: Duration::from_secs(5),
         quiet: None,
-        repeat: None,
+        repeat: Some(std::time::Duration::ZERO),
         over: true,
         language: "en".into(),
     };

@@ -121,3 +121,32 @@ fn a_scheduled_drill_runs_once_at_its_time() {
     let again = || (scene.status("pi")["groups"][0]["health"]["drill"].is_string()).then_some(());
     latido_lab::wait::never(Duration::from_secs(8), "a second drill", again).unwrap();
 }
+
+#[test]
+fn the_spanish_page_translates_the_reason_of_a_failed_drill_also_after_a_boot() {
+    let scene = site("", "[page]\nlisten = '0.0.0.0:7694'\nusers = '{dir}/users'\ntls = false\n");
+    crate::web::scene::add_user(&scene, "ana", "horse battery");
+    listen(&scene, "laptop", None);
+    assert_eq!(scene.latido("pi", &["drill"]).0, 1);
+    let (page, jar) = ("http://10.77.0.1:7694", scene.lab.dir().join("jar").display().to_string());
+    let login = ["-c", &jar, &format!("{page}/login"), "-d", "user=ana&password=horse+battery"];
+    crate::web::scene::until(&scene, &login, "a login", |reply| reply.status == 303);
+    let is_spanish = || {
+        let words = ["-b", &jar, &format!("{page}/?lang=es")];
+        let reply = crate::web::scene::until(&scene, &words, "the failure", |reply| {
+            reply.body.contains("Ha fallado un simulacro") && !reply.body.contains("ha caído")
+        });
+        let text = reply.body.split('<').filter_map(|it| it.split_once('>')).map(|it| it.1);
+        // The server's own words are English.
+        let text = String::from_iter(text)
+            .replace("cannot open the file listen: No such file or directory", "");
+        let english = ["the", "is", "was", "has", "with", "and", "not", "exit", "ended", "failed"];
+        let found = text.split([' ', ',', ':', '(', ')']).find(|word| english.contains(word));
+        found.inspect(|word| eprintln!("`{word}` in: {text}")).is_none().then_some(())
+    };
+    scene.wait("a page in Spanish", is_spanish);
+    scene.cut_power("laptop");
+    scene.boot("laptop");
+    scene.met();
+    scene.wait("a page in Spanish", is_spanish);
+}

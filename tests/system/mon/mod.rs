@@ -6,7 +6,7 @@ mod founding;
 mod keywords;
 mod load;
 mod once;
-mod scene;
+pub(crate) mod scene;
 mod verdicts;
 
 use crate::web::scene as web;

@@ -118,3 +118,16 @@ fn a_full_state_directory_is_notified_and_so_is_its_end() {
     shell("rm $0/filler");
     assert_eq!(notified(2)[1..], ["state-dir is good again on laptop"]);
 }
+
+#[test]
+fn a_firewall_that_drops_one_nodes_heartbeats_gets_no_node_called_dead() {
+    let scene = pair(&hook("/a", "").replace("1s", "5s"));
+    let web = Web::start(&scene, 8000, respond_ok);
+    start(&scene);
+    let rules =
+        "table inet cut { chain in { type filter hook input priority 0; udp dport 694 drop; }; }";
+    scene.nft("pi", rules);
+    let first = wait::until(SOON, "a message", || titles(&web, "/a").pop()).expect("it comes");
+    assert_eq!(first, "pi receives no heartbeats from laptop, which is running");
+    assert!(!web.got()[0].body.contains("is dead"), "{}", web.got()[0].body);
+}

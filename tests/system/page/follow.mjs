@@ -1,10 +1,11 @@
 // Keeps pages open and tells each change of what they show, as one line of JSON.
+// A line of input, such as ["click", "text=Confirm"], calls that method of the first page.
 // usage: node follow.mjs URL…
 import { createInterface } from 'node:readline';
 import { launch } from './browser.mjs';
 
 const browser = await launch();
-const context = await browser.newContext({ locale: 'en-GB' });
+const context = await browser.newContext({ locale: 'en-GB', ignoreHTTPSErrors: true });
 for (const [number, address] of process.argv.slice(2).entries()) {
   const page = await context.newPage();
   const say = (what) => console.log(JSON.stringify({ page: number, at: Date.now(), ...what }));
@@ -22,6 +23,16 @@ for (const [number, address] of process.argv.slice(2).entries()) {
         title: document.title,
         from: text('#from'),
         lost: text('#lost'),
+        mood: document.querySelector('.verdict')?.dataset.mood ?? '',
+        struck: [...document.querySelectorAll('.services h3')].some(
+          (one) => getComputedStyle(one).textDecorationLine === 'line-through',
+        ),
+        lead: text('.lead'),
+        refusal: text('#refusal'),
+        problems: text('.problems'),
+        open: text('.open'),
+        rows: [...document.querySelectorAll('tr[id]')].map((one) => one.id + ' ' + one.querySelector('td[class]').textContent),
+        user: text('nav form'),
         groups: [...document.querySelectorAll('.services h3')].map((one) => one.textContent),
         unfolded: document.querySelector('#earlier')?.open ?? false,
         focused: document.activeElement.textContent,
@@ -32,7 +43,7 @@ for (const [number, address] of process.argv.slice(2).entries()) {
     };
     const whole = { subtree: true, childList: true, characterData: true, attributes: true };
     new MutationObserver(look).observe(document.documentElement, whole);
-    document.querySelector('header a').focus();
+    document.querySelector('header a')?.focus();
     look();
   };
   // Again at each address that the page goes to.
@@ -40,5 +51,8 @@ for (const [number, address] of process.argv.slice(2).entries()) {
   await page.goto(address);
 }
 // Whoever has started this ends it by closing its input.
-for await (const _ of createInterface({ input: process.stdin }));
+for await (const line of createInterface({ input: process.stdin })) {
+  const [method, ...words] = JSON.parse(line);
+  await context.pages()[0][method](...words).catch((error) => console.log(JSON.stringify({ error: `${error}` })));
+}
 await browser.close();

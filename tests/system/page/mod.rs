@@ -4,12 +4,14 @@
 //! Chromium runs headless in the client's network namespace, driven by the scripts next to this
 //! file. `./test --set-up` installs their tools from npm.
 
+mod actions;
+
 use crate::web::scene;
 use crate::world;
 use latido_lab::CLIENT;
 use scene::{add_user, pair, until};
 use serde_json::Value;
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::mpsc::{Receiver, channel};
@@ -57,6 +59,12 @@ impl Pages {
             }
         });
         Pages { browser, lines }
+    }
+
+    /// Calls a method of the first page, such as `["click", "text=Confirm"]`.
+    fn call(&self, words: &[&str]) {
+        let mut input = self.browser.stdin.as_ref().expect("a pipe");
+        writeln!(input, "{}", Value::from(words)).expect("the browser runs");
     }
 
     /// Waits until a page shows the expected content.
@@ -156,6 +164,23 @@ fn a_page_reports_a_lost_connection_and_reconnects() {
     assert!(text.starts_with("Connection lost, retrying."), "{text}");
     scene.node("laptop").set_cable("lan", true).expect("plugged in");
     pages.until(0, "that it is back", |line| line["lost"] == "");
+}
+
+#[test]
+fn with_both_nodes_off_an_open_page_does_not_say_that_all_is_well() {
+    let scene = pair(PAGE);
+    until(&scene, &[SHARED], "the whole page", |reply| reply.body.contains("All is well"));
+    let pages = Pages::open(&scene, &[SHARED]);
+    pages.until(0, "that all is well", |line| line["mood"] == "well" && line["struck"] == false);
+    world::NODES.iter().for_each(|node| _ = scene.cut_power(node));
+    let line = pages.until(0, "an alarm", |line| line["mood"] == "alarm");
+    assert_eq!(line["first"], "No connection: the state is unknown.");
+    assert_eq!(line["title"], "No connection: the state is unknown – home");
+    assert_eq!(line["struck"], true, "the old facts look old");
+    world::NODES.iter().for_each(|node| scene.boot(node));
+    let line = pages.until(0, "the present", |line| line["first"] == "All is well.");
+    assert!(line["mood"] == "well" && line["struck"] == false && line["lost"] == "", "{line}");
+    assert_eq!(line["title"], "All is well – home");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The stored history, as shown by `latido events` and `latido report`.
 use super::scene::{ADDRESS, curl, pair, until};
-use crate::world::{PROGRAM, SOON};
+use crate::world::{PROGRAM, SOON, Scene};
 use serde_json::Value;
 
 /// Parses JSON Lines.
@@ -110,17 +110,57 @@ fn status_events_and_report_use_the_language_of_the_locale() {
     }
 }
 
-#[test]
-fn the_page_answers_while_32_groups_move() {
+/// A pair with a page and 32 groups.
+fn large_pair() -> Scene {
     let group = |number| {
         format!(
             "[[group]]\nname = 'g{number}'\nresources = [{{ address = '10.77.0.{number}/24' }}]\n"
         )
     };
-    let scene = pair(&format!(
-        "[page]\nlisten = '0.0.0.0:7694'\n{}",
-        String::from_iter((101..132).map(group))
-    ));
+    pair(&format!("[page]\nlisten = '0.0.0.0:7694'\n{}", String::from_iter((101..132).map(group))))
+}
+
+#[test]
+fn an_outage_outlives_its_records_in_the_report_and_on_the_page() {
+    const MOVES: u32 = 30;
+    let scene = large_pair();
+    scene.cut_power("pi");
+    scene.settled("web", "laptop");
+    scene.boot("pi");
+    scene.met();
+    let web = |node| {
+        let report = scene.latido_ok(node, &["report", "--days", "1", "--json"]);
+        let report: Value = serde_json::from_str(&report).expect("JSON");
+        let mut groups = report["groups"].as_array().into_iter().flatten();
+        groups.find(|it| it["group"] == "web").cloned().expect("a row")
+    };
+    let move_to = |node| {
+        scene.latido_ok(node, &["switchover", "--to", node]);
+        scene.settled("web", node);
+    };
+    move_to("pi");
+    let before = scene
+        .wait("the move back", || Some(web("laptop")).filter(|it| it["moves"]["switchover"] == 1));
+    (0..MOVES).for_each(|round| move_to(if round % 2 == 0 { "laptop" } else { "pi" }));
+    let events = scene.latido_ok("laptop", &["events", "--since", "1d", "--json"]);
+    assert!(!events.contains("owner-dead"), "the takeover's records are still there");
+    for node in ["laptop", "pi"] {
+        let after = scene.wait("all moves", || {
+            let row = web(node);
+            eprintln!("{node}: {}", row["moves"]);
+            Some(row).filter(|it| it["moves"]["switchover"] == MOVES + 1)
+        });
+        let lost = |row: &Value| row["unplanned_s"].as_f64().expect("seconds");
+        assert!((lost(&after) - lost(&before)).abs() < 0.1 && lost(&after) > 0.5, "{after}");
+        assert!(after["unplanned"] == 1 && after["moves"]["takeover"] == 1, "{after}");
+        assert_eq!(after["unknown_s"], 0.0, "{after}");
+    }
+    until(&scene, &[ADDRESS], "the outage", |it| it.body.contains("its node became unreachable"));
+}
+
+#[test]
+fn the_page_answers_while_32_groups_move() {
+    let scene = large_pair();
     for round in 0..8 {
         for node in ["pi", "laptop"] {
             let url = format!("http://10.77.0.{}:7694/health", if node == "pi" { 1 } else { 2 });

@@ -1,40 +1,48 @@
 //! Availability of a group, computed from the nodes' records.
-use super::Record;
+use super::{OutageArchive, Record, RecordedHistory, Span};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// A time interval, with bounds in seconds since 1970.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Span {
-    /// The start time.
-    pub from: f64,
-    /// The end time.
-    pub to: f64,
-}
-
-impl Span {
-    /// The length in seconds.
-    pub fn seconds(&self) -> f64 {
-        (self.to - self.from).max(0.0)
-    }
-
-    /// Its intersection with `other`.
-    pub fn within(&self, other: Span) -> Span {
-        let from = self.from.max(other.from);
-        Span { from, to: self.to.min(other.to).max(from) }
-    }
-}
-
 /// A period during which a group's clients were not served.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Outage {
     /// Its start and end.
     pub span: Span,
     /// Whether it is ongoing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub lasts: bool,
     /// Whether it was intended, as in a switchover or a manual stop.
     pub planned: bool,
     /// The cause, as a single word.
     pub cause: String,
+}
+
+/// What a [`DayTally`] counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum TallyKind {
+    /// Completed takeovers.
+    Takeover,
+    /// Completed switchovers.
+    Switchover,
+    /// Planned outages that are not listed.
+    Planned,
+    /// Unplanned outages that are not listed.
+    Unplanned,
+}
+
+/// A number of moves or outages of one day.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DayTally {
+    /// The time of one of them.
+    pub at: f64,
+    /// What they are.
+    pub kind: TallyKind,
+    /// Their number.
+    pub count: u32,
+    /// For outages: their total length.
+    pub seconds: f64,
 }
 
 /// A group's availability on one day.
@@ -51,32 +59,112 @@ pub struct Day {
 }
 
 /// A group's availability over a period.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Availability {
-    /// The part of the requested period that the records cover.
+    /// The part of the requested period from the first record on.
     pub known: Span,
+    /// The parts of that of which nothing is known, oldest first.
+    pub unknown: Vec<Span>,
     /// The outages that overlap the period, oldest first.
     pub outages: Vec<Outage>,
-    /// The number of completed moves to another node, by cause.
-    pub moves: BTreeMap<String, u32>,
+    /// The moves, and the outages that the archive has reduced to totals.
+    pub tallies: Vec<DayTally>,
 }
 
 /// The availability target as a fraction, such as 0.999.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Objective(pub f64);
 
+impl Outage {
+    /// Its parts outside of these times.
+    pub(super) fn without(&self, unknown: &[Span]) -> Vec<Outage> {
+        let part = |span: Span| Outage {
+            span,
+            lasts: self.lasts && span.to == self.span.to,
+            ..self.clone()
+        };
+        match self.span.seconds() > 0.0 {
+            true => self.span.without(unknown.iter().copied()).into_iter().map(part).collect(),
+            false => vec![self.clone()],
+        }
+    }
+}
+
+impl DayTally {
+    /// The move that this record completes. A claim whose start fails does not count.
+    pub(super) fn of_move(record: &Record) -> Option<DayTally> {
+        let kind = match (record.event.as_str(), record.cause.as_deref()?) {
+            ("group-running", "owner-dead") => TallyKind::Takeover,
+            ("group-running", "handed-over") => TallyKind::Switchover,
+            _ => return None,
+        };
+        Some(DayTally { at: record.time, kind, count: 1, seconds: 0.0 })
+    }
+}
+
 impl Availability {
+    /// The part that is about the time `wanted`. An outage across its bounds stays whole.
+    #[must_use]
+    pub fn within(&self, wanted: Span) -> Availability {
+        let known = self.known.within(wanted);
+        let unknown = self.unknown.iter().map(|it| it.within(known));
+        let overlaps = |it: &&Outage| it.span.within(known).seconds() > 0.0;
+        Availability {
+            known,
+            unknown: unknown.filter(|it| it.seconds() > 0.0).collect(),
+            outages: self.outages.iter().filter(overlaps).cloned().collect(),
+            tallies: self.tallies.iter().filter(|it| wanted.contains(it.at)).copied().collect(),
+        }
+    }
+
+    fn unlisted(&self, planned: bool) -> impl Iterator<Item = &DayTally> {
+        let kind = if planned { TallyKind::Planned } else { TallyKind::Unplanned };
+        self.tallies.iter().filter(move |it| it.kind == kind)
+    }
+
+    /// The number of planned, or of unplanned, outages.
+    pub fn count(&self, planned: bool) -> u32 {
+        let listed = self.outages.iter().filter(|it| it.planned == planned).map(|_| 1);
+        listed.chain(self.unlisted(planned).map(|it| it.count)).sum()
+    }
+
     /// The total seconds of planned, or of unplanned, outage.
     pub fn down(&self, planned: bool) -> f64 {
-        let counted = self.outages.iter().filter(|outage| outage.planned == planned);
+        let listed = self.outages.iter().filter(|outage| outage.planned == planned);
+        let listed = listed.map(|outage| outage.span.within(self.known).seconds());
         // Adding 0.0 turns the -0.0 of an empty sum into 0.0.
-        0.0 + counted.map(|outage| outage.span.within(self.known).seconds()).sum::<f64>()
+        0.0 + listed.chain(self.unlisted(planned).map(|it| it.seconds)).sum::<f64>()
+    }
+
+    /// The number of completed moves to another node, by cause.
+    pub fn moves(&self) -> BTreeMap<&'static str, u32> {
+        let mut moves = BTreeMap::new();
+        for tally in &self.tallies {
+            let word = match tally.kind {
+                TallyKind::Takeover => "takeover",
+                TallyKind::Switchover => "switchover",
+                TallyKind::Planned | TallyKind::Unplanned => continue,
+            };
+            *moves.entry(word).or_default() += tally.count;
+        }
+        moves
+    }
+
+    /// The seconds after the first record of which nothing is known.
+    pub fn unknown_seconds(&self) -> f64 {
+        0.0 + self.unknown.iter().map(|it| it.within(self.known).seconds()).sum::<f64>()
+    }
+
+    /// The seconds that the records cover.
+    pub fn known_seconds(&self) -> f64 {
+        self.known.seconds() - self.unknown_seconds()
     }
 
     /// The fraction of the known time in which the group was served, from 0 to 1, or `None` if
     /// there is no data.
     pub fn ratio(&self) -> Option<f64> {
-        let known = self.known.seconds();
+        let known = self.known_seconds();
         let down = self.down(true) + self.down(false);
         (known > 0.0).then(|| (1.0 - down / known).clamp(0.0, 1.0))
     }
@@ -105,12 +193,13 @@ impl Availability {
 
     /// The figures for one day.
     pub fn day(&self, span: Span) -> Day {
-        let known = self.known.within(span);
-        let down = |planned: bool| {
-            let counted = self.outages.iter().filter(|outage| outage.planned == planned);
-            counted.map(|outage| outage.span.within(known).seconds()).sum()
-        };
-        Day { span, known: known.seconds(), unplanned: down(false), planned: down(true) }
+        let day = self.within(span);
+        Day {
+            span,
+            known: day.known_seconds(),
+            unplanned: day.down(false),
+            planned: day.down(true),
+        }
     }
 
     /// Whether the objective is met so far, counting planned outages too.
@@ -120,33 +209,10 @@ impl Availability {
 }
 
 /// Computes a group's availability within `wanted` from the nodes' [merged](super::merge())
-/// records.
+/// records alone.
 pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availability {
-    let timed = || records.iter().filter(|record| record.time > 0.0);
-    if timed().next().is_none() {
-        return Availability::default();
-    }
-    let mut moves = BTreeMap::new();
-    let about = timed().filter(|it| it.group.as_deref() == Some(group));
-    for kind in
-        about.filter(|it| (wanted.from..=wanted.to).contains(&it.time)).filter_map(completed_move)
-    {
-        *moves.entry(kind.to_owned()).or_default() += 1;
-    }
-    let (known, outages) = super::outages(records, group, wanted.to);
-    let mut outages = Vec::from_iter(outages.into_iter().map(|named| named.outage));
-    let known = known.within(wanted);
-    outages.retain(|outage| outage.span.within(known).seconds() > 0.0);
-    Availability { known, outages, moves }
-}
-
-/// The kind of move that this record completes. A claim whose start fails does not count.
-fn completed_move(record: &Record) -> Option<&'static str> {
-    match (record.event.as_str(), record.cause.as_deref()?) {
-        ("group-running", "owner-dead") => Some("takeover"),
-        ("group-running", "handed-over") => Some("switchover"),
-        _ => None,
-    }
+    let history = RecordedHistory::new(records);
+    history.availability(&OutageArchive::default(), group, wanted.to).within(wanted)
 }
 
 #[cfg(test)]
@@ -176,7 +242,7 @@ mod tests {
         ];
         let found = of(&records, 1000.0);
         assert!((found.down(false) - 1.2).abs() < 1e-3 && found.down(true) == 0.0, "{found:?}");
-        assert_eq!(found.moves.get("takeover"), Some(&1));
+        assert_eq!(found.moves().get("takeover"), Some(&1));
         assert!((found.ratio().expect("known") - 0.9988).abs() < 1e-6);
         assert!((found.nines().expect("an outage") - 2.92).abs() < 0.01);
         assert_eq!(found.reaches(Objective(0.999)), Some(false));
@@ -190,10 +256,10 @@ mod tests {
             records.push(at(time, node, "switchover", "handed-over"));
             records.push(at(time + 1.0, node, "group-failed", "start"));
         }
-        assert_eq!(of(&records, 200.0).moves, BTreeMap::new());
+        assert_eq!(of(&records, 200.0).moves(), BTreeMap::new());
         records.push(at(130.0, "a", "switchover", "handed-over"));
         records.push(at(131.0, "a", "group-running", "handed-over"));
-        assert_eq!(of(&records, 200.0).moves, [("switchover".to_owned(), 1)].into());
+        assert_eq!(of(&records, 200.0).moves(), [("switchover", 1)].into());
     }
 
     #[test]

@@ -1,5 +1,5 @@
 //! Corrections to records, based on information that became available later.
-use super::{HEALTH_EVENT, Record, Span, availability};
+use super::{HEALTH_EVENT, Record, outages};
 use crate::health::HealthState;
 use crate::report::{GroupReport, Report};
 use crate::span_message;
@@ -32,8 +32,10 @@ pub fn complete_lengths(records: &mut [Record]) {
     let groups: BTreeSet<String> = records.iter().filter_map(|it| it.group.clone()).collect();
     let to = records.iter().map(|record| record.time).fold(0.0, f64::max);
     for group in groups {
-        let outages = availability(records, &group, Span { from: 0.0, to }).outages;
-        for outage in outages {
+        let (_, outages) = outages(&*records, &group, to);
+        // Only these can be longer than a record says.
+        for outage in outages.into_iter().map(|it| it.outage).filter(|it| it.span.seconds() > SAME)
+        {
             let lost_ms = outage.span.seconds() * 1e3;
             let ends_it = |it: &&mut Record| {
                 let ended = it.time - it.took_ms.unwrap_or(0.0) / 1e3;

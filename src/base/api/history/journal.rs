@@ -1,6 +1,6 @@
 //! The event journal, written on a thread of its own so that no caller waits for the disk.
 use super::clock_steps::ClockSteps;
-use super::{Record, Ring, rings};
+use super::{OutageArchive, Record, Ring, in_order, is_absence, rings};
 use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::process::{Wake, wait_readable};
@@ -17,9 +17,9 @@ pub const BATCH: usize = 100;
 /// The number of records kept in memory for clients that follow events.
 const RECENT: usize = 64;
 /// The capacity of the write queue. Further records are not saved.
-const WAITING_MAX: usize = 256;
+const WAITING_MAX: usize = 512;
 /// How many record numbers are skipped after an unclean exit: more than a power cut can lose.
-const GAP: u64 = 300;
+const GAP: u64 = 600;
 /// The write delay for group events, so that a burst is written at once.
 const GROUP_DELAY: Duration = Duration::from_millis(200);
 /// The write delay for other events, to reduce wear on memory cards.
@@ -44,6 +44,8 @@ struct JournalShared {
 struct JournalState {
     /// The sequence number of the last record, or 0 if there is none.
     last: u64,
+    /// The same for the ring of the groups.
+    last_of_group: u64,
     /// How many numbers the next record skips.
     gap: u64,
     /// The sequence number from which `recent` contains every record.
@@ -82,7 +84,9 @@ impl Journal {
     }
 
     fn load(place: &Path, node: &str) -> io::Result<Journal> {
-        let last: Vec<(u64, bool)> = rings(place).iter().filter_map(Ring::last).collect();
+        let last = rings(place).each_ref().map(Ring::last);
+        let last_of_group = last[0].map_or(0, |(number, _)| number);
+        let last = Vec::from_iter(last.into_iter().flatten());
         // A power cut may have lost records that peers have already fetched, so skip their numbers.
         let orderly = last.is_empty() || last.iter().any(|(_, ended)| *ended);
         let gap = if orderly { 0 } else { GAP };
@@ -94,6 +98,7 @@ impl Journal {
             boot: boot.chars().take(8).collect(),
             table: Mutex::new(JournalState {
                 last,
+                last_of_group,
                 gap,
                 oldest: last + 1,
                 ..JournalState::default()
@@ -115,6 +120,8 @@ impl Journal {
         let mut table = self.0.lock();
         let number = table.last + 1 + std::mem::take(&mut table.gap);
         (record.number, table.last) = (number, number);
+        record.follows =
+            record.is_of_group().then(|| std::mem::replace(&mut table.last_of_group, number));
         if table.recent.len() == RECENT
             && let Some(first) = table.recent.pop_front()
         {
@@ -128,6 +135,12 @@ impl Journal {
         drop(table);
         self.0.wake.set();
         number
+    }
+
+    /// Notes that events were lost before they got here, by skipping a number.
+    pub fn note_loss(&self) {
+        let mut table = self.0.lock();
+        (table.gap, table.last_of_group) = (table.gap.max(1), table.last + 1);
     }
 
     /// The history's directory.
@@ -214,11 +227,14 @@ struct JournalWriter {
     on_error: WriteErrorFn,
     /// When to write again, if the last write has failed.
     retry_at: Option<Instant>,
+    /// The number of the last record at the archive's last update, once that has been read.
+    archived: Option<u64>,
 }
 
 impl JournalWriter {
     fn new(journal: Journal, clock: Option<ClockSteps>, on_error: WriteErrorFn) -> JournalWriter {
-        JournalWriter { rings: rings(journal.place()), journal, clock, on_error, retry_at: None }
+        let rings = rings(journal.place());
+        JournalWriter { rings, journal, clock, on_error, retry_at: None, archived: None }
     }
 
     fn start(self) -> io::Result<Journal> {
@@ -285,10 +301,37 @@ impl JournalWriter {
         }
         let changed = self.retry_at.is_some() != problem.is_some();
         self.retry_at = problem.is_some().then(|| Instant::now() + RETRY);
+        let is_ending = table.ending;
         drop(table);
         self.journal.0.written.notify_all();
         if changed {
             (self.on_error)(problem.as_ref());
+        }
+        if let Some(last) =
+            waiting.last().filter(|it| it.time > 0.0 && problem.is_none() && !is_ending)
+        {
+            self.archive(last);
+        }
+    }
+
+    /// Updates the archive up to the `last` record that was written, if that is due.
+    fn archive(&mut self, last: &Record) {
+        let file = OutageArchive::file(self.journal.place());
+        let mark = *self.archived.get_or_insert_with(|| file.load().unwrap_or_default().mark());
+        if !OutageArchive::is_due(mark, last.number) {
+            return;
+        }
+        let mut records = Vec::new();
+        // Their texts would double the memory, which is locked.
+        let mut keep = |record: Record| {
+            let counts = record.is_of_group() || is_absence(&record);
+            records.extend(counts.then(|| Record { text: String::new(), message: None, ..record }));
+        };
+        self.rings.iter().for_each(|ring| ring.each(&mut keep));
+        let mut archive = file.load().unwrap_or_default();
+        archive.update(&in_order(records), last.number, last.time);
+        if file.write(&archive).is_ok() {
+            self.archived = Some(last.number);
         }
     }
 }
@@ -342,6 +385,11 @@ mod tests {
         assert_eq!((third.last(), third.after(152).len()), (152, 0));
         assert_eq!(third.add(Record::new("node-alive", "notice", "text")), 153 + GAP);
         assert_eq!(third.after(152).len(), 1);
+        third.add(Record::new("command", "info", "text"));
+        third.note_loss();
+        third.add(Record::new("command", "info", "text"));
+        let chain = Vec::from_iter(third.after(153 + GAP).iter().map(|it| (it.follows, it.number)));
+        assert_eq!(chain, [(Some(152), 154 + GAP), (Some(155 + GAP), 156 + GAP)]);
         third.finish(Duration::from_secs(20));
     }
 

@@ -28,7 +28,7 @@ enum ServedBy {
 
 /// The time that one group's records and the nodes' starts cover up to `to`, and its outages. `all`
 /// is the whole history.
-pub(super) fn outages(all: &[Record], records: &[&Record], to: f64) -> (Span, Vec<NamedOutage>) {
+pub(super) fn outages(all: &[&Record], records: &[&Record], to: f64) -> (Span, Vec<NamedOutage>) {
     let mut tracker = OutageTracker::new(all);
     records.iter().for_each(|record| tracker.take(record));
     let (known, outages) = tracker.finish(to);
@@ -88,7 +88,7 @@ struct OutageTracker<'a> {
 }
 
 impl<'a> OutageTracker<'a> {
-    fn new(records: &'a [Record]) -> OutageTracker<'a> {
+    fn new(records: &[&'a Record]) -> OutageTracker<'a> {
         let mut first_health = BTreeMap::new();
         for record in records.iter().filter(|it| it.event == HEALTH_EVENT && it.time > 0.0) {
             first_health.entry(record.node.as_str()).or_insert(record.time);

@@ -45,15 +45,20 @@ pub(super) fn name_before(id: u32) -> String {
 
 /// The time that the [merged](super::merge()) records cover up to `to`, and a group's outages,
 /// oldest first. Records without a time are ignored.
-pub fn outages(records: &[Record], group: &str, to: f64) -> (Span, Vec<NamedOutage>) {
+pub fn outages<'a>(
+    records: impl IntoIterator<Item = &'a Record, IntoIter: Clone>,
+    group: &str,
+    to: f64,
+) -> (Span, Vec<NamedOutage>) {
+    let records = records.into_iter();
     let is_about = |it: &&Record| it.group.as_deref() == Some(group);
     let counts = |it: &&Record| it.time > 0.0 && (is_about(it) || it.event == "started");
-    let all: Vec<&Record> = records.iter().filter(counts).collect();
+    let all: Vec<&Record> = records.clone().filter(counts).collect();
     let is_old = |it: &&Record| {
         it.period.is_none()
             && [HEALTH_EVENT, "group-running", "group-stopping"].contains(&&*it.event)
     };
-    let absences = records.iter().filter(|it| it.time > 0.0 && periods::is_absence(it));
+    let absences = records.clone().filter(|it| it.time > 0.0 && periods::is_absence(it));
     let new = all.iter().copied().filter(|it| !is_old(it));
     let (known, new) = periods::gaps(new.chain(absences), to);
     let Some(last_old) = all.iter().rposition(is_old) else { return (known, new) };
@@ -61,11 +66,11 @@ pub fn outages(records: &[Record], group: &str, to: f64) -> (Span, Vec<NamedOuta
     let is_period =
         |it: &&Record| it.event == HEALTH_EVENT && it.cause.as_deref() == Some("serving");
     let Some(first) = all[last_old + 1..].iter().position(is_period) else {
-        return legacy::outages(records, &all, to);
+        return legacy::outages(&Vec::from_iter(records), &all, to);
     };
     let old = &all[..last_old + first + 2];
     let since = old[old.len() - 1].time;
-    let (known, mut outages) = legacy::outages(records, old, since);
+    let (known, mut outages) = legacy::outages(&Vec::from_iter(records), old, since);
     outages.extend(new.into_iter().filter(|it| it.recorded > since));
     (Span { to, ..known }, outages)
 }

@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 
 /// A change of a clock by this many seconds is a step.
 const STEP_MIN: f64 = 0.5;
+/// The most by which two clocks drift apart in a second.
+const DRIFT_MAX: f64 = 2e-4;
 
 /// The two clocks at an exchange.
 #[derive(Clone, Copy, Debug, Default)]
@@ -28,6 +30,17 @@ pub struct PeerClock {
 }
 
 impl PeerClock {
+    /// A reading without the delay of its reply, which came `waited` seconds after the request. A
+    /// delay only adds to the offset, so the last one stays if it is less, and still possible.
+    pub fn undelayed(&self, now: ClockReading, waited: f64) -> ClockReading {
+        let last = self.last.map(|it| it.offset + (now.booted - it.booted) + waited * DRIFT_MAX);
+        let possible = now.offset - waited..now.offset;
+        ClockReading {
+            offset: last.filter(|it| possible.contains(it)).unwrap_or(now.offset),
+            ..now
+        }
+    }
+
     /// Corrects the `known` records if our own clock has been set since the last exchange. Returns
     /// the records to store. `booted` is as in [`ClockReading`].
     pub fn follow_own(&mut self, known: &mut Vec<Record>, booted: f64) -> Vec<Record> {
@@ -102,6 +115,8 @@ pub fn restore_peer_history(stored: Vec<Record>) -> Vec<Record> {
             {
                 *known = record
             }
+            // A corrected copy of a record that is no longer there.
+            Some(known) if known.boot == record.boot && known.up_us >= record.up_us => {}
             Some(_) => all = vec![record],
             None => all.push(record),
         }
@@ -141,6 +156,14 @@ mod tests {
         known[2].lost_ms = Some(5_000.0);
         clock.take(&mut known, vec![record(4, "b", 9, 709.0)], 4, ClockReading::default());
         assert_eq!((times(&known)[2], known[2].lost_ms), (705.0, Some(605_000.0)));
+    }
+
+    #[test]
+    fn a_late_reply_is_no_step_of_a_clock() {
+        let (mut clock, late) = (PeerClock::default(), ClockReading { offset: 0.8, booted: 0.0 });
+        clock.take(&mut Vec::new(), Vec::new(), 0, ClockReading::default());
+        assert!(clock.undelayed(late, 0.9).offset < 0.001);
+        assert_eq!(clock.undelayed(late, 0.1).offset, 0.8);
     }
 
     #[test]

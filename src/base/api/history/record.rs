@@ -95,6 +95,10 @@ pub struct Record {
     /// Records that were stored before 0.4.0 lack it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub period: Option<u32>,
+    /// If it [is of a group](Self::is_of_group): the number of that node's last such record. A gap
+    /// in this chain shows that records were lost.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub follows: Option<u64>,
 }
 
 /// Identifies one period of ownership of a group.

@@ -97,17 +97,26 @@ impl Ring {
     }
 
     /// Calls `take` for each record, oldest first; only one is in memory at a time.
-    pub fn each(&self, mut take: impl FnMut(Record)) {
-        for path in [self.older(), self.path.clone()] {
-            let Ok(file) = File::open(path) else { continue };
+    pub fn each(&self, take: impl FnMut(Record)) {
+        self.each_of_last(u64::MAX, take);
+    }
+
+    /// Like [`Self::each`], for the records in the last `bytes`. Returns whether those are all.
+    pub fn each_of_last(&self, bytes: u64, mut take: impl FnMut(Record)) -> bool {
+        let open = |path| File::open(path).and_then(|file| Ok((file.metadata()?.len(), file))).ok();
+        let files = Vec::from_iter([self.older(), self.path.clone()].into_iter().filter_map(open));
+        let mut skipped = files.iter().map(|(len, _)| len).sum::<u64>().saturating_sub(bytes);
+        let (is_whole, mut line) = (skipped == 0, Vec::new());
+        for (len, mut file) in files {
+            // The rest of a line has no valid checksum.
+            let _ = file.seek(SeekFrom::Start(skipped.min(len)));
+            skipped = skipped.saturating_sub(len);
             let mut reader = BufReader::new(file);
-            let mut line = Vec::new();
             while next_line(&mut reader, &mut line) {
-                if let Some(record) = decode(&line) {
-                    take(record);
-                }
+                decode(&line).into_iter().for_each(&mut take);
             }
         }
+        is_whole
     }
 }
 
@@ -160,6 +169,9 @@ mod tests {
         let kept = numbers(&ring);
         assert_eq!((kept.last(), ring.last()), (Some(&100), Some((100, false))));
         assert!(kept.len() >= 10 && kept.windows(2).all(|two| two[0] + 1 == two[1]), "{kept:?}");
+        let mut tail = Vec::new();
+        assert!(!ring.each_of_last(600, |record| tail.push(record.number)));
+        assert!(tail.len() >= 3 && tail.len() < kept.len() && kept.ends_with(&tail), "{tail:?}");
         assert_eq!(ring.read()[0].text, "a line\nof <two>");
     }
 

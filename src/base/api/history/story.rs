@@ -86,6 +86,8 @@ impl<'a> StoryLine<'a> {
                 claim.node == event.node && claim.group == event.group && claim.term == event.term
             }),
             (HEALTH_EVENT, _) => self.is_health_reported(),
+            // Deliveries and their repeats would push out what they are about.
+            ("notified", Some("told")) => false,
             ("node-alive" | "link-up", _) if self.is_of_start() => false,
             // A node that has just started is not ready at once, and nobody can act on that.
             ("resource", _) if self.is_of_start() && self.is_soon_ready() => false,

@@ -45,8 +45,9 @@ pub(super) fn problem(group: &GroupReport, report: &Report) -> Option<NodeProble
     let mine = group.prefer.contains(&report.node);
     // A missing IPVS module is reported as an obstacle.
     let is_explained = report.balance.is_some() && !group.obstacles.is_empty();
+    let why = group.unable.as_ref().map(|why| report.messages.get(why));
     let unable = (mine && !group.able && report.ready && !is_explained)
-        .then(|| Kind::Unable.about(name, msg!(problem_group_unable, group = name)));
+        .then(|| Kind::Unable.about(name, msg!(problem_group_unable, group = name, why)));
     if unable.is_some() && group.candidates.is_empty() {
         return unable;
     }

@@ -7,7 +7,7 @@ use crate::{SilenceCause, fence, own_links, span_message};
 use latido_core::Rule;
 use latido_core::io::{LinkState, NodeState};
 use latido_core::time::Duration;
-use latido_messages::{Message, msg};
+use latido_messages::{Message, ids, msg};
 
 /// The subject for two nodes, which is the same on both.
 pub(super) fn pair(one: &str, other: &str) -> String {
@@ -98,7 +98,11 @@ fn state_problem(peer: &NodeReport, report: &Report) -> Option<Message> {
     let (node, silence) = (&peer.name, silence(peer));
     // With Heartbeat's files, the cluster's name and keys depend on the node names.
     let (heartbeat, foreign) = (report.config.heartbeat, report.counters.foreign);
-    let hint = (report.counters.unsealed == 0).then(|| msg!(problem_node_if_running, heartbeat));
+    let found = peer.why.as_ref().and_then(|why| report.messages.get(&why.text).part("why"));
+    let off = [ids::silence_carrier, ids::silence_lines, ids::silence_total];
+    let is_off = found.is_some_and(|found| off.into_iter().any(|it| found.is(it)));
+    let may_run = report.counters.unsealed == 0 && !is_off;
+    let hint = may_run.then(|| msg!(problem_node_if_running, heartbeat));
     // Find out whether the silent machine still answers, which rules out a power loss.
     let mut held_back = report.groups.iter().filter_map(|group| group.held_back.as_ref());
     let answers = peer.why.as_ref().is_some_and(|why| why.cause == SilenceCause::Hung)

@@ -5,6 +5,7 @@ use crate::diagnostic::{Diagnostics, Located};
 use crate::raw::RawGroup;
 use crate::suggest::did_you_mean;
 use crate::{Failback, FileSync, ResourceSpec, WhenUnsure};
+use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
@@ -160,7 +161,7 @@ fn read_paths(table: &TomlTable, taken: &[PathBuf], report: &mut Diagnostics) ->
     if written.is_empty() && (!table.has("paths") || table.strings("paths", report).is_some()) {
         report.error(table.at, "nothing to replicate: `paths` is missing", SAMPLE);
     }
-    let mut paths: Vec<PathBuf> = Vec::new();
+    let (mut paths, mut all) = (Vec::new(), BTreeSet::from_iter(taken.iter().cloned()));
     for Located { value, at } in written {
         let plain = value.starts_with('/')
             && !Path::new(&value).components().any(|part| part == Component::ParentDir);
@@ -170,15 +171,18 @@ fn read_paths(table: &TomlTable, taken: &[PathBuf], report: &mut Diagnostics) ->
         }
         // Remove trailing and repeated slashes.
         let path: PathBuf = Path::new(&value).components().collect();
-        let overlaps = |other: &Path| path.starts_with(other) || other.starts_with(&path);
+        // Whatever is below a path directly follows it in the set.
+        let below = all.range(path.clone()..).next().filter(|other| other.starts_with(&path));
+        let overlapping = below.or_else(|| path.ancestors().find_map(|above| all.get(above)));
         if let Some(own) = own_place(&path) {
             let message = format!("cannot replicate `{value}`: {own} is specific to each node");
             report.error(at, message, "list the directories that your services write to");
-        } else if let Some(other) = taken.iter().chain(&paths).find(|other| overlaps(other)) {
+        } else if let Some(other) = overlapping {
             let message =
                 format!("`{value}` overlaps {}, which is already replicated", other.display());
             report.error(at, message, "list each directory once, and do not nest them");
         } else {
+            all.insert(path.clone());
             paths.push(path);
         }
     }

@@ -148,7 +148,7 @@ fn notify(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> 
         Some(span.value)
     };
     let gather = span("gather", HOUR).unwrap_or(Notify::GATHER);
-    let repeat = span("repeat", HOUR * 24 * 31).filter(|span| !span.is_zero());
+    let repeat = span("repeat", HOUR * 24 * 31);
     let texts = |texts: Option<Vec<Located<String>>>| {
         texts.unwrap_or_default().into_iter().map(|text| text.value).collect()
     };

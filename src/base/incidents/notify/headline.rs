@@ -116,6 +116,12 @@ fn node(part: &IncidentUpdate, node: &str, snapshot: &ServingSnapshot) -> Messag
         Some(_) if part.known || has("left") => return msg!(notify_node_back, node),
         Some(_) => msg!(notify_node_was_unreachable, node),
         None if has("unfenced") => msg!(notify_node_unfenced, node),
+        None if snapshot.unheard.iter().any(|it| it == node) => {
+            msg!(notify_node_unheard, node = snapshot.node, peer = node)
+        }
+        None if snapshot.deaf.iter().any(|it| it == node) => {
+            msg!(notify_node_unheard, node, peer = snapshot.node)
+        }
         None if has("dead") => msg!(health_owner_dead, node),
         None if has(super::snapshot::STAYS_OFF) => msg!(notify_node_stays_off, node),
         None if has("left") => msg!(notify_node_left, node),
@@ -159,9 +165,8 @@ fn group(incident: &Incident, group: &str, snapshot: &ServingSnapshot) -> Messag
     let has = |prefix: &str| incident.events.iter().any(|event| event.key.starts_with(prefix));
     match snapshot.group(group).and_then(|it| it.server()) {
         node if has("two:") => msg!(notify_two_owners, group, node),
-        Some(node) if has("switchover:") || has(super::events::RETURN) => {
-            msg!(notify_runs_now, groups = vec![group], node)
-        }
+        Some(node) if has(super::events::RETURN) => msg!(notify_returned, group, node),
+        Some(node) if has("switchover:") => msg!(notify_runs_now, groups = vec![group], node),
         // Stored data: a ledger from before 0.4.0 has outages as such incidents.
         Some(node) if incident.ended > Some(incident.began) => msg!(notify_served, group, node),
         _ => last_line(incident),

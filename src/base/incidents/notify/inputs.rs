@@ -35,6 +35,8 @@ pub struct PeerNews<'a> {
     pub channels: &'a [ChannelReport],
     /// Its status.
     pub status: Option<&'a Report>,
+    /// How old that was when it was sent, in seconds.
+    pub status_age: f64,
     /// The age of `channels`, in seconds.
     pub ago: f64,
 }

@@ -142,9 +142,9 @@ fn identity(
     snapshot: &ServingSnapshot,
 ) -> String {
     let mut text = channel.id.clone();
-    let repeat = channel.notify.repeat.map_or(f64::INFINITY, |every| every.as_secs_f64());
     for part in parts {
         let incident = &part.incident;
+        let repeat = snapshot.repeat(incident, channel).map_or(f64::MAX, |it| it.as_secs_f64());
         let events: Vec<&str> = incident.events.iter().map(|one| one.key.as_str()).collect();
         let first = incident.names.iter().min().cloned();
         let began = first.unwrap_or_else(|| ((incident.began / 5.0) as u64).to_string());
@@ -203,16 +203,16 @@ fn paragraphs(
     let is_shown = |(number, _): &(usize, &IncidentLine)| match incident.outage {
         Some(_) => *number == 0 || number + OUTAGE_LINES > all,
         None if incident.events.iter().any(|event| event.key == super::snapshot::CUT_OFF) => false,
+        None if snapshot.unheard.iter().any(|node| incident.kind() == ("node", node)) => false,
         None => !part.known || incident.ended.is_none() || number + 1 == all,
     };
     let lines = incident.lines.iter().enumerate().filter(is_shown).map(|(_, one)| line(one));
     let mut text = vec![Message::join(facts, "\n"), Message::join(lines, "\n")];
-    let repeat = channel.notify.repeat.filter(|_| incident.acknowledged.is_none());
-    if let Some(every) = repeat.filter(|_| incident.ended.is_none() && incident.needs_attention()) {
+    if let Some(every) = snapshot.repeat(incident, channel) {
         text.push(msg!(
             notify_acknowledge,
             every = format_duration(every),
-            subject = incident.subject
+            name = incident.subject
         ));
     }
     text.retain(|paragraph| !paragraph.is_empty());
@@ -237,6 +237,9 @@ fn advice(incident: &Incident, snapshot: &ServingSnapshot) -> Vec<Message> {
             let paused = group.owner.as_ref().filter(|_| group.is_paused);
             let paused = paused.map(|node| msg!(notify_in_maintenance, node, group = name));
             paused.into_iter().chain([msg!(notify_advice, reason, node)]).collect()
+        }
+        ("node", ..) if snapshot.unheard.iter().any(|node| node == name) => {
+            vec![msg!(problem_node_unheard, node = snapshot.node, peer = name)]
         }
         ("node", ..) if snapshot.no_quorum => {
             vec![msg!(notify_advice, reason = "lease-over", node = snapshot.node)]

@@ -5,7 +5,7 @@ use super::message::{self, MessageOrigin, Notification};
 use super::pending::{self, IncidentUpdate};
 use super::sender_election::{self, NotifyPeer};
 use super::snapshot::{ServingSnapshot, StatusView};
-use super::{ChannelReport, IncidentLog, NotifierInputs, NotifierTime, NotifyChannel};
+use super::{ChannelReport, IncidentLog, NotifierInputs, NotifierTime, NotifyChannel, PeerNews};
 use latido_api::balance::BalanceReport;
 use latido_api::health::HealthState;
 use latido_api::history::{self, Record};
@@ -20,6 +20,8 @@ const FIRST_CONTACT_MARGIN: f64 = 120.0;
 const TEST_TIMEOUT: f64 = 40.0;
 /// Time for a peer to send its whole history, in seconds.
 const PEER_HISTORY_TIME: f64 = 60.0;
+/// An engine that answers this many seconds after its last heartbeat is running.
+const OUTLIVES: f64 = 0.5;
 /// Records processed at once.
 const BATCH: usize = 500;
 /// Time to read this node's whole history, in seconds.
@@ -141,6 +143,15 @@ impl Notifier {
             reports: peer.channels.to_vec(),
             ago: peer.ago,
         }));
+        let is_unheard = |peer: &&PeerNews| {
+            let node = status.and_then(|it| it.nodes.iter().find(|node| node.name == peer.name));
+            let silence = node.filter(|it| !it.is_heard()).and_then(|it| it.silence_ms);
+            let answered = peer.status.map(|_| peer.ago + peer.status_age);
+            let after = silence.zip(answered).map(|(ms, ago)| ms as f64 / 1e3 - ago);
+            peer.is_reachable && after > Some(OUTLIVES)
+        };
+        self.snapshot.unheard =
+            inputs.peers.iter().filter(is_unheard).map(|it| it.name.to_owned()).collect();
         let is_isolated = status.is_some_and(|report| report.cut_off);
         self.contact.read(&inputs.peers, is_alive, is_isolated, inputs.time.now);
     }
@@ -330,7 +341,7 @@ impl Notifier {
     /// The subject and headline of each open, unacknowledged incident.
     pub fn open(&self) -> Vec<(String, Message)> {
         let all = message::summaries(&self.ledger, &self.snapshot).into_iter();
-        let all = all.filter(|(incident, _)| incident.acknowledged.is_none());
+        let all = all.filter(|(incident, _)| self.snapshot.acknowledged_by(incident).is_none());
         all.map(|(incident, text)| (incident.subject.clone(), text)).collect()
     }
 
@@ -395,7 +406,7 @@ pub fn open_incidents(ledger: &IncidentLog, report: &Report, now: f64) -> Vec<Op
     let mut snapshot = ServingSnapshot { now, wall: Some(0.0), ..ServingSnapshot::default() };
     snapshot.update(report);
     let open = message::summaries(ledger, &snapshot).into_iter().map(|(incident, text)| {
-        let (subject, by) = (incident.subject.clone(), incident.acknowledged.clone());
+        let (subject, by) = (incident.subject.clone(), snapshot.acknowledged_by(incident).cloned());
         OpenIncident {
             subject,
             text: text.into(),

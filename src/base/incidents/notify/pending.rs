@@ -59,7 +59,7 @@ pub(super) fn next_notification(
     let all = all.filter(|incident| !ledger.is_covered(incident, channel));
     let parts = all.filter_map(|one| {
         let (due, mut update) =
-            of(one, channel, snapshot.now, ledger.throttled_until(one, &channel.id))?;
+            of(one, channel, snapshot, ledger.throttled_until(one, &channel.id))?;
         update.note_takeovers(ledger, channel, snapshot);
         Some((due, update))
     });
@@ -209,10 +209,10 @@ impl IncidentLog {
 fn of(
     incident: &Incident,
     channel: &NotifyChannel,
-    now: f64,
+    snapshot: &ServingSnapshot,
     earliest: f64,
 ) -> Option<(f64, IncidentUpdate)> {
-    let notify = &channel.notify;
+    let (notify, now) = (&channel.notify, snapshot.now);
     let none = Notified::default();
     let known = incident.notified.get(&channel.id).unwrap_or(&none);
     let wanted = || incident.events.iter().filter(|event| wants(channel, event));
@@ -243,9 +243,8 @@ fn of(
             if !fresh.is_empty() {
                 return first(fresh, gather.max(hold_down));
             }
-            let repeat = notify.repeat.filter(|_| incident.acknowledged.is_none())?;
-            let open = is_known && incident.needs_attention();
-            open.then(|| (known.at + repeat.as_secs_f64(), part(true)))
+            let repeat = snapshot.repeat(incident, channel).filter(|_| is_known)?;
+            Some((known.at + repeat.as_secs_f64(), part(true)))
         }
         // The all-clear for a notified incident.
         Some(ended) if is_known && !known.over && notify.over => {

@@ -1,18 +1,23 @@
 //! A snapshot of the health of the groups, as the engine sees it.
+use super::NotifyChannel;
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine};
 use super::ledger::IncidentLog;
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::resources::expiring_certificates;
 use latido_api::{Quality, config_differences};
-use latido_core::io::LinkState;
+use latido_core::io::{LinkState, NodeState};
 use latido_messages::{Message, ids, msg};
+use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// The event key that marks a peer's incident as seen while this node was isolated.
 pub(super) const CUT_OFF: &str = "cut-off";
 /// The event key for a node that has been off for longer than [`REBOOT`] seconds.
 pub(super) const STAYS_OFF: &str = "off";
 const REBOOT: u32 = 180;
+/// How often a missing node or an outage is repeated by default.
+const DAILY: Duration = Duration::from_secs(86_400);
 
 /// The current time and the state of the groups.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -30,7 +35,13 @@ pub(super) struct ServingSnapshot {
     pub(super) no_quorum: bool,
     /// The voters that run for certain: this node, and those that it hears.
     pub(super) running: Vec<String>,
+    /// The nodes whose engines answer through their companions, although they are not heard.
+    pub(super) unheard: Vec<String>,
+    /// The nodes whose heartbeats arrive, but which receive none.
+    pub(super) deaf: Vec<String>,
     pub(super) groups: Vec<GroupService>,
+    /// The failing watches that were acknowledged or disabled, and by whom.
+    pub(super) silenced: BTreeMap<String, String>,
 }
 
 /// The state of one group.
@@ -206,7 +217,24 @@ impl ServingSnapshot {
         let running =
             report.nodes.iter().chain(&report.witnesses).filter(|it| it.me || it.is_heard());
         self.running = running.map(|node| node.name.clone()).collect();
+        let deaf = report.nodes.iter().filter(|it| it.state == NodeState::Seen);
+        self.deaf = deaf.map(|node| node.name.clone()).collect();
         self.groups = report.groups.iter().map(|group| service(group, report)).collect();
+        self.silenced = report.watches.as_ref().map(|it| it.silenced.clone()).unwrap_or_default();
+    }
+
+    /// Who has acknowledged an incident, in whatever way.
+    pub(super) fn acknowledged_by<'a>(&'a self, incident: &'a Incident) -> Option<&'a String> {
+        let watch = incident.subject.strip_prefix("watch:");
+        incident.acknowledged.as_ref().or_else(|| self.silenced.get(watch?))
+    }
+
+    /// The interval at which a channel repeats an incident, if it does.
+    pub(super) fn repeat(&self, incident: &Incident, channel: &NotifyChannel) -> Option<Duration> {
+        let is_grave = incident.outage.is_some() || incident.kind().0 == "node";
+        let is_open = incident.ended.is_none() && incident.needs_attention();
+        let every = channel.notify.repeat.or(is_grave.then_some(DAILY));
+        every.filter(|it| !it.is_zero() && is_open && self.acknowledged_by(incident).is_none())
     }
 
     pub(super) fn group(&self, name: &str) -> Option<&GroupService> {

@@ -14,7 +14,7 @@ page-any-untried = If a node fails, another one should take over. { $doubt }
 page-doubt = { $state ->
         [only-started] It has started the services, but nothing could judge them: add a `check`.
         [before-boot] It was tried before its last boot: run `latido drill`.
-       *[other] That is untried: run `latido drill`.
+       *[other] That is untried with { $group }: run `latido drill`.
     }
 problem-lack = { $group } would not work on { $node }: { $what }.
 lack-port = { $holder ->
@@ -44,6 +44,7 @@ network-detour = packets to { $address } leave by { $interface }, which is not i
     no answers. Remove that route (`ip route get { $address }` shows it), as with `tailscale set --accept-routes=false`
 netlink-list-sockets = list the TCP sockets
 
+drill-label = drill
 drill-passed = { $group } moved to { $node } in { $there } s and served there, and is back on { $origin } after { $back } s
 drill-failure = { $group } { $fault ->
         [start] failed to start on { $node }

@@ -15,6 +15,7 @@ stop-reason-rival = node { $node } owns it with a higher term
 stop-reason-better-files = node { $node } has newer or more complete files
 stop-reason-no-proof = this node has lost its peer and its network, so the peer may have taken over
 stop-reason-switchover = switchover to another node
+event-group-returning = group { $group }: failback to { $node }, which it prefers and which can serve again
 stop-reason-connected = moving to a better connected node
 stop-reason-start-failed = a start failed
 stop-reason-leftover = found at daemon startup, either partly started or running without ownership
@@ -24,7 +25,7 @@ stop-reason-by-hand = requested by an administrator
 stop-reason-contested = address conflict with another machine, possibly the peer: one of them must release the
     address
 stop-reason-failing = it does not serve its clients here: moving to another node
-stop-reason-condition = a required condition is bad here: moving to another node
+stop-reason-condition = something that it needs is missing here: moving to another node
 event-group-released = group { $group }: stopped here and released
 event-switchover-refused = group { $group }: not handed over to node { $node }: its newest files could not
     be copied there; see `latido sync status`

@@ -49,12 +49,19 @@ health-no-quorum = { $node ->
         [none] its owner's lease
        *[other] the lease of { $node }
     } expired: it lost quorum or stalled
-health-condition = a required condition is bad
+health-condition = its node lacks something that it needs
 health-two-owners = split brain
 health-better-files = another node has newer files
 health-no-node = no node can run it
 health-cut-off = this node is isolated
 health-silent = { $node } is unreachable and may still be running it
+health-line = { $group } is { $state }{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }{ $why ->
+        [none] {""}
+       *[other] {" "}({ $why })
+    }
 health-problem = { $group } has been unavailable for { $lasts }: { $why }.{ $node ->
         [none] {""}
        *[other] {" "}See `latido resource list` on { $node }.

@@ -32,6 +32,8 @@ notify-two-owners = { $group } ran on two nodes at the same time{ $node ->
     }
 notify-cut-off = { $node } is isolated: no peer is reachable
 notify-connected-again = { $node } has reconnected to its peers
+notify-node-unheard = { $node } receives no heartbeats from { $peer }, which is running
+notify-returned = { $group } has returned to { $node }, its preferred node
 notify-node-back = { $node } is back
 notify-node-was-unreachable = { $node } was unreachable, and is back
 notify-node-resumed = { $node } stood still, and is back
@@ -59,8 +61,8 @@ notify-began = Started: { $time }.{ $lasted ->
 notify-ago = { $span } ago
 notify-without-service = { $group } was unavailable for { $span }.
 notify-fix-node = It has failed on { $node }. Fix it there, then: `sudo latido resource clear { $group }`
-notify-acknowledge = This is repeated every { $every } until it is acknowledged: sudo latido notify ack
-    '{ $subject }'
+notify-acknowledge = This is repeated every { $every } until it is acknowledged:
+    `sudo latido notify ack { $name }`
 notify-sent-by = Cluster { $cluster }, sent by { $node }.
 notify-test-title = test from { $node }
 notify-test-text = This is a test from `latido notify test`. No action is needed.
@@ -88,5 +90,5 @@ notify-advice = { $reason ->
        *[other] `latido status` on { $node } says what to do.
     }
 notify-in-maintenance = { $node } is in maintenance, so { $group } is neither restarted nor moved. To end that:
-    sudo latido maintenance off --all
+    `sudo latido maintenance off --all`
 notify-affects = This affects { $groups }.

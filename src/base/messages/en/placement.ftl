@@ -20,7 +20,7 @@ placement-reason = { $reason ->
         [tracked-check] a tracked check fails on { $node }
         [restarting] one of its resources keeps failing on { $node }
         [not-ready] { $node } is not ready for it
-        [condition] a condition that it needs is bad on { $node }
+        [condition] { $node } lacks something that it needs
         [flapping] { $node } has lost it repeatedly, and must stay healthy for a while first
         [standby] { $node } is in standby
         [maintenance] { $node } is in maintenance

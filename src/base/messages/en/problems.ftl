@@ -20,9 +20,16 @@ problem-group-failed = { $group } has failed on this node{ $why ->
         [none] ; `latido events` shows why
        *[other] {" "}({ $why })
     }. Fix it, then run `latido resource clear { $group }`
-problem-group-unable = { $group } cannot run on this node: an interface for its addresses is missing, down,
-    without carrier, or waiting for its own address. Check its name in the configuration, the LAN cable and
-    DHCP. If this node has moved to another subnet, name the address's `interface`.
+problem-group-unable = { $group } cannot run on this node: { $why ->
+        [none] it has no network for its addresses. Check the LAN cable
+       *[other] { $why }
+    }.
+unable-no-interface = there is no interface { $interface }. Check its name in the configuration
+unable-interface-down = { $interface } is down. Run `ip link set { $interface } up`
+unable-no-carrier = { $interface } has no carrier. Check the LAN cable
+unable-no-subnet = no interface is in the network of { $address }. Check the LAN cable and DHCP. If this node
+    has moved to another subnet, name the address's `interface`
+unable-no-own-address = its interface is waiting for this machine's own address. Check DHCP
 problem-group-no-candidate = { $group } is not running on any node: none is available. Check the problems
     below, failed starts and standby.
 problem-group-minority = { $group } is not running on any node: no quorum ({ $votes } of { $voters } votes,

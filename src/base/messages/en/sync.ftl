@@ -177,15 +177,15 @@ copies-incomplete-waits = { $name } is not running on any node: { $me } does not
 copies-conflicts = { $node } has unreviewed conflict copies for { $name }: `latido sync kept --all-nodes`
     lists them, `latido sync resolve` shows the options.
 copies-owner-damaged = { $name } is running on { $node }, where most of its files have disappeared: mount
-    their disk, or start a node that has them. If they were deleted intentionally: latido sync resolve --group
-    { $name } --keep { $node }
+    their disk, or start a node that has them. If they were deleted intentionally: `latido sync resolve --group
+    { $name } --keep { $node }`
 copies-standby-damaged = files of { $name } have disappeared on { $node }, so it cannot take over: check
     its disk. They are copied again from the owner.
 copies-standby-incomplete = { $node } has not received all files of { $name } yet, so it cannot take over:
     `latido sync status` shows the progress.
 copies-unsure-serves = { $name } is running on { $me } with files that are not known to be
-    current: { $away } may have newer ones. Power on { $away } and start Latido there. If you cannot: latido
-    sync resolve --group { $name } --keep { $me }
+    current: { $away } may have newer ones. Power on { $away } and start Latido there. If you cannot: `latido
+    sync resolve --group { $name } --keep { $me }`
 sync-column-group = FILES OF
 sync-column-state = STATE
 sync-line = { $sends ->

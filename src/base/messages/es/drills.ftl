@@ -16,7 +16,7 @@ page-any-untried = Si un nodo falla, otro debería tomar el relevo. { $doubt }
 page-doubt = { $state ->
         [only-started] Ha arrancado los servicios, pero nada pudo juzgarlos: añada un `check`.
         [before-boot] Se probó antes de su último arranque: ejecute `latido drill`.
-       *[other] No se ha probado: ejecute `latido drill`.
+       *[other] No se ha probado con { $group }: ejecute `latido drill`.
     }
 problem-lack = { $group } no funcionaría en { $node }: { $what }.
 lack-port = { $holder ->
@@ -47,6 +47,7 @@ network-detour = los paquetes a { $address } salen por { $interface }, que no es
     `tailscale set --accept-routes=false`
 netlink-list-sockets = listar los sockets TCP
 
+drill-label = simulacro
 drill-passed = { $group } pasó a { $node } en { $there } s y dio servicio allí, y ha vuelto a { $origin } en { $back } s
 drill-failure = { $group } { $fault ->
         [start] no pudo arrancar en { $node }

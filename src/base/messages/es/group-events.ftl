@@ -16,6 +16,7 @@ stop-reason-rival = el nodo { $node } lo tiene por un mandato más alto
 stop-reason-better-files = el nodo { $node } tiene archivos más nuevos o más completos
 stop-reason-no-proof = este nodo ha perdido al otro y su red, y es posible que el otro lo haya asumido
 stop-reason-switchover = pasa a otro nodo
+event-group-returning = grupo { $group }: vuelve a { $node }, que es su preferido y puede servir de nuevo
 stop-reason-connected = pasa a un nodo mejor conectado
 stop-reason-start-failed = un arranque ha fallado
 stop-reason-leftover = estaba en marcha sin ser de este nodo, o a medio arrancar, cuando arrancó el demonio
@@ -25,7 +26,7 @@ stop-reason-by-hand = a petición de un administrador
 stop-reason-contested = otra máquina, quizá el otro nodo, tiene también su dirección: una de las dos tiene
     que ceder
 stop-reason-failing = aquí no da servicio a sus clientes: pasa a otro nodo
-stop-reason-condition = no se cumple una condición requerida aquí: pasa a otro nodo
+stop-reason-condition = aquí falta algo que necesita: pasa a otro nodo
 event-group-released = grupo { $group }: detenido aquí y liberado
 event-switchover-refused = grupo { $group }: se rechaza el cambio al nodo { $node }: sus archivos más nuevos
     no se pudieron copiar allí; consulte `latido sync status`

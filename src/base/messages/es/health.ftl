@@ -49,12 +49,27 @@ health-no-quorum = venció la concesión de { $node ->
         [none] su propietario
        *[other] { $node }
     }: perdió el quórum o se bloqueó
-health-condition = no se cumple una condición requerida
+health-condition = a su nodo le falta algo que necesita
 health-two-owners = split brain
 health-better-files = otro nodo tiene archivos más recientes
 health-no-node = ningún nodo puede ejecutarlo
 health-cut-off = este nodo está aislado
 health-silent = { $node } no responde y puede que aún lo ejecute
+health-line = { $group } está { $state ->
+        [serving] en servicio
+        [starting] arrancando
+        [failing] fallando
+        [down] sin servicio
+        [stopped] detenido
+        [unknown] en un estado desconocido
+       *[other] { $state }
+    }{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }{ $why ->
+        [none] {""}
+       *[other] {" "}({ $why })
+    }
 health-problem = { $group } lleva { $lasts } sin dar servicio: { $why }.{ $node ->
         [none] {""}
        *[other] {" "}Consulte `latido resource list` en { $node }.

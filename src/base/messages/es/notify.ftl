@@ -30,6 +30,8 @@ notify-two-owners = { $group } funcionó en dos nodos a la vez{ $node ->
     }
 notify-cut-off = { $node } está aislado: no tiene contacto con otros nodos
 notify-connected-again = { $node } vuelve a tener contacto con los demás nodos
+notify-node-unheard = { $node } no recibe latidos de { $peer }, que está en marcha
+notify-returned = { $group } ha vuelto a { $node }, su nodo preferido
 notify-node-back = { $node } ha vuelto
 notify-node-was-unreachable = { $node } estuvo inaccesible y ha vuelto
 notify-node-resumed = { $node } estuvo detenido y ha vuelto
@@ -57,7 +59,7 @@ notify-began = Inicio: { $time }.{ $lasted ->
 notify-ago = hace { $span }
 notify-without-service = Los clientes estuvieron { $span } sin { $group }.
 notify-fix-node = Ha fallado en { $node }. Corríjalo allí y luego: `sudo latido resource clear { $group }`
-notify-acknowledge = Se repite cada { $every } hasta que se confirme: sudo latido notify ack '{ $subject }'
+notify-acknowledge = Se repite cada { $every } hasta que se confirme: `sudo latido notify ack { $name }`
 notify-sent-by = Clúster { $cluster }, enviado por { $node }.
 notify-test-title = prueba desde { $node }
 notify-test-text = Esta es una prueba de `latido notify test`. No hay que hacer nada.
@@ -87,5 +89,5 @@ notify-advice = { $reason ->
        *[other] `latido status` en { $node } indica qué hacer.
     }
 notify-in-maintenance = { $node } está en mantenimiento, así que { $group } no se reinicia ni se mueve. Para
-    terminarlo: sudo latido maintenance off --all
+    terminarlo: `sudo latido maintenance off --all`
 notify-affects = Afecta a { $groups }.

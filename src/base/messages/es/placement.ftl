@@ -20,7 +20,7 @@ placement-reason = { $reason ->
         [tracked-check] falla una comprobación de seguimiento en { $node }
         [restarting] uno de sus recursos falla una y otra vez en { $node }
         [not-ready] { $node } no está preparado para ejecutarlo
-        [condition] una condición que necesita está mal en { $node }
+        [condition] a { $node } le falta algo que necesita
         [flapping] { $node } lo ha perdido varias veces, y antes tiene que seguir sano un tiempo
         [standby] { $node } está en reserva
         [maintenance] { $node } está en mantenimiento

@@ -21,9 +21,16 @@ problem-group-failed = { $group } ha fallado en este nodo{ $why ->
         [none] ; `latido events` muestra el motivo
        *[other] {" "}({ $why })
     }. Corríjalo y después ejecute `latido resource clear { $group }`
-problem-group-unable = { $group } no puede funcionar en este nodo: una interfaz de sus direcciones falta, está
-    apagada, no tiene portadora o espera su dirección propia. Revise su nombre en la configuración, el cable
-    de la red local y el DHCP. Si el nodo ha cambiado de subred, indique la `interface` de la dirección.
+problem-group-unable = { $group } no puede funcionar en este nodo: { $why ->
+        [none] no tiene red para sus direcciones. Revise el cable de la red local
+       *[other] { $why }
+    }.
+unable-no-interface = no existe la interfaz { $interface }. Revise su nombre en la configuración
+unable-interface-down = { $interface } está apagada. Ejecute `ip link set { $interface } up`
+unable-no-carrier = { $interface } no tiene portadora. Revise el cable de la red local
+unable-no-subnet = ninguna interfaz está en la red de { $address }. Revise el cable de la red local y el DHCP.
+    Si el nodo ha cambiado de subred, indique la `interface` de la dirección
+unable-no-own-address = su interfaz espera la dirección propia de esta máquina. Revise el DHCP
 problem-group-no-candidate = { $group } no se ejecuta en ningún nodo: no hay ninguno disponible. Revise los
     problemas de abajo, los arranques fallidos y las reservas.
 problem-group-minority = { $group } no se ejecuta en ningún nodo: hay { $votes } de { $voters } votos y hacen

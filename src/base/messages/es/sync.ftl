@@ -178,8 +178,8 @@ copies-better-elsewhere = { $name } no se ejecuta en ningún nodo: { $node } tie
     completos que { $me }, y no lo arranca. Consulte `latido status` en { $node }; mientras tanto sus archivos
     se copian aquí.
 copies-unsure-waits = { $name } no se ejecuta en ningún nodo: puede haber archivos más recientes en { $away }.
-    Encienda { $away } y arranque Latido allí, o repare la conexión. Si no es posible: latido sync resolve --group
-    { $name } --keep { $me }
+    Encienda { $away } y arranque Latido allí, o repare la conexión. Si no es posible: `latido sync resolve --group
+    { $name } --keep { $me }`
 copies-incomplete-waits = { $name } no se ejecuta en ningún nodo: { $me } no tiene todos sus archivos, y no
     hay contacto con { $away }. Encienda { $away } y arranque Latido allí. Si sus archivos se han perdido para
     siempre, restaure aquí una copia de seguridad, y después:
@@ -187,8 +187,8 @@ copies-incomplete-waits = { $name } no se ejecuta en ningún nodo: { $me } no ti
 copies-conflicts = { $node } tiene copias de conflicto de archivos de { $name } que nadie ha revisado:
     `latido sync kept --all-nodes` las enumera, `latido sync resolve` muestra las opciones.
 copies-owner-damaged = { $name } funciona en { $node }, donde han desaparecido casi todos sus archivos:
-    monte su disco, o arranque un nodo que los tenga. Si se borraron a propósito: latido sync resolve
-    --group { $name } --keep { $node }
+    monte su disco, o arranque un nodo que los tenga. Si se borraron a propósito: `latido sync resolve
+    --group { $name } --keep { $node }`
 copies-standby-damaged = han desaparecido archivos de { $name } en { $node }, así que no puede
     hacerse cargo: revise su disco. Se vuelven a copiar desde el propietario.
 copies-standby-incomplete = { $node } todavía no ha recibido todos los archivos de { $name }, así que no

@@ -68,8 +68,13 @@ impl Scheduler {
 
     /// Whether a service or its watch is disabled.
     pub(super) fn is_disabled(&self, slot: usize) -> bool {
-        self.disabled(DisableTarget::Service(slot)).is_some()
-            || self.is_watch_disabled(&self.slots[slot].of(&self.plan).0.name)
+        self.disabling(slot).is_some()
+    }
+
+    /// The flag that disables a service or its watch.
+    pub(super) fn disabling(&self, slot: usize) -> Option<&AdminFlag> {
+        let watch = DisableTarget::Watch(&self.slots[slot].of(&self.plan).0.name);
+        self.disabled(DisableTarget::Service(slot)).or_else(|| self.disabled(watch))
     }
 
     pub(super) fn enabled_hosts(&self, watch: &Watch) -> Vec<String> {

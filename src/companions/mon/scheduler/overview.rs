@@ -189,15 +189,23 @@ impl Scheduler {
 
     fn failing(&self) -> WatchesReport {
         let mut report = WatchesReport { services: self.slots.len(), ..WatchesReport::default() };
+        let mut room = REPORT_MAX / 3;
         for (slot, known) in self.slots.iter().enumerate() {
             let Some(record) = self.ledger.record(&known.name).filter(|it| it.is_failing()) else {
                 continue;
             };
             report.failing += 1;
-            if !self.is_disabled(slot) && self.acknowledgement(slot, record).is_none() {
-                report.unattended += 1;
-                let name = known.name.replace(' ', "/");
-                report.first.extend((report.first.len() < LISTED_MAX).then_some(name));
+            let name = known.name.replace(' ', "/");
+            match self.acknowledgement(slot, record).or_else(|| self.disabling(slot)) {
+                Some(flag) => {
+                    let user = flag.text.split(": ").next().unwrap_or_default();
+                    room = room.saturating_sub(name.len() + user.len() + 8);
+                    report.silenced.extend((room > 0).then(|| (name, user.to_owned())));
+                }
+                None => {
+                    report.unattended += 1;
+                    report.first.extend((report.first.len() < LISTED_MAX).then_some(name));
+                }
             }
         }
         report

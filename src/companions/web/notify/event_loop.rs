@@ -176,7 +176,8 @@ impl SharedNotifier {
                     records: &other.records,
                     is_reachable: other.is_reachable(),
                     channels: update.map_or(&[], |(update, _)| &update.channels),
-                    status: update.and_then(|(update, _)| update.status.as_ref()),
+                    status: update.and_then(|(update, _)| update.status.as_deref()),
+                    status_age: update.map_or(0.0, |(update, _)| update.age),
                     ago: update.map_or(0.0, |(_, at)| at.elapsed().as_secs_f64()),
                 }
             });

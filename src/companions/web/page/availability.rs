@@ -6,8 +6,6 @@ use latido_api::history::{Day, Outage};
 use latido_messages::{Message, Reader, msg};
 use maud::{Markup, html};
 
-/// Maximum number of outages listed.
-const OUTAGES: usize = 10;
 const DAY: f64 = 86_400.0;
 /// The width of one day in the chart, and the chart's height.
 const WIDTH: usize = 4;
@@ -34,7 +32,7 @@ pub(super) fn section(view: &View, reader: Reader<'_>) -> Markup {
 }
 
 fn figures(view: &View, reader: Reader<'_>, served: &GroupUptime) -> Markup {
-    let Some(ratio) = served.whole.ratio() else {
+    let Some(ratio) = served.ratio else {
         return html! { (say!(reader, page_nothing_known)) };
     };
     let known = served.whole.known;
@@ -48,7 +46,7 @@ fn figures(view: &View, reader: Reader<'_>, served: &GroupUptime) -> Markup {
         @if let Some(objective) = served.objective {
             @let percent = times::percent(objective.0, reader);
             ", "
-            @if served.whole.reaches(objective) == Some(false) {
+            @if ratio < objective.0 {
                 (say!(reader, page_objective_missed, percent))
             } @else {
                 (say!(reader, page_objective, percent))
@@ -57,6 +55,10 @@ fn figures(view: &View, reader: Reader<'_>, served: &GroupUptime) -> Markup {
         @if known.from > served.days.first().map_or(0.0, |day| day.span.to) {
             @let time = times::date(known.from, view.now, reader);
             ", " (say!(reader, page_known_since, time))
+        }
+        @if !served.whole.unknown.is_empty() {
+            @let total = times::length(served.whole.unknown_seconds(), reader);
+            ", " (say!(reader, report_gaps, total))
         }
     }
 }
@@ -69,7 +71,13 @@ fn bar(served: &GroupUptime, reader: Reader<'_>) -> Markup {
     let text = say!(reader, page_bar_text, group = served.group, days = down);
     let wide = served.days.len() * WIDTH;
     let size = format!("0 0 {wide} {HEIGHT}");
-    let unknown = served.days.iter().take_while(|day| day.known <= 0.0).count() * WIDTH;
+    let (mut lines, mut left) = ([String::new(), String::new()], 0);
+    for alike in served.days.chunk_by(|one, next| (one.known > 0.0) == (next.known > 0.0)) {
+        let (line, top) = if alike[0].known > 0.0 { (0, 17) } else { (1, 19) };
+        lines[line].push_str(&format!("M{left} {top}h{}", alike.len() * WIDTH));
+        left += alike.len() * WIDTH;
+    }
+    let [known, unknown] = lines;
     let mut bars = String::new();
     for (number, day) in served.days.iter().enumerate().filter(|(_, day)| is_down(day)) {
         let seconds = day.planned + day.unplanned;
@@ -83,24 +91,26 @@ fn bar(served: &GroupUptime, reader: Reader<'_>) -> Markup {
         bars.push_str(&format!("M{left} 20h{wide}v-{high:.0}h-{wide}z"));
     }
     html! { svg.bar preserveAspectRatio="none" role="img" aria-label=(text) viewBox=(size) {
-        @if unknown > 0 { path.none d={ "M1 19H" (unknown) } {} }
-        path.ok d={ "M" (unknown) " 17H" (wide) } {}
+        @if !unknown.is_empty() { path.none d=(unknown) {} }
+        @if !known.is_empty() { path.ok d=(known) {} }
         @if !bars.is_empty() { path d=(bars) {} }
     } }
 }
 
 fn outages(view: &View, reader: Reader<'_>, served: &GroupUptime, number: usize) -> Markup {
-    let all = &served.whole.outages;
-    let down = served.whole.down(true) + served.whole.down(false);
-    html! { @if !all.is_empty() { details id={ "o" (number) } {
-        summary { (say!(reader, page_interrupted, length = times::length(down, reader))) }
-        ul.parts { @for outage in all.iter().rev().take(OUTAGES) { li {
+    let ((listed, more), length) = (&served.listed, times::length(served.down, reader));
+    html! { @if !listed.is_empty() { details id={ "o" (number) } {
+        summary { (say!(reader, page_interrupted, length)) }
+        ul.parts { @for outage in listed { li {
             (times::moment(outage.span.from, view.now, reader)) ": "
             b { (times::length(outage.span.seconds(), reader)) } ", "
             (render_message(&why(outage), reader))
             @if outage.planned { ", " (say!(reader, page_planned)) }
             @if outage.lasts { ", " (say!(reader, page_lasts)) }
         } } }
+        @if *more > 0 {
+            p.soft { (render_message(&msg!(page_more_outages, count = *more), reader)) }
+        }
     } } }
 }
 

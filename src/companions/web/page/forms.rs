@@ -4,6 +4,7 @@ use super::serving::{self, GroupView};
 use super::times;
 use crate::view::View;
 use latido_api::report::Report;
+use latido_incidents::notify::digest;
 use latido_messages::{Message, Reader, msg};
 use maud::{Markup, html};
 
@@ -19,7 +20,7 @@ pub(crate) struct FormAction {
     pub(crate) group: String,
     /// `resource`: the resource of `group` to restart or clear.
     pub(crate) resource: String,
-    /// `node`: the target node, or empty for the one that serves the page.
+    /// `node`: the target node. If it is empty, any node will do.
     pub(crate) node: String,
     /// `state`: whether to turn maintenance on or off.
     pub(crate) state: String,
@@ -27,6 +28,8 @@ pub(crate) struct FormAction {
     pub(crate) minutes: String,
     /// `subject`: what is acknowledged.
     pub(crate) subject: String,
+    /// `seen`: the [owners](Self::owners) that the user has confirmed the action for.
+    pub(crate) seen: String,
 }
 
 impl FormAction {
@@ -40,14 +43,26 @@ impl FormAction {
             ("state", &self.state),
             ("for", &self.minutes),
             ("subject", &self.subject),
+            ("seen", &self.seen),
         ];
         all.into_iter().filter(|(_, value)| !value.is_empty()).map(|(name, value)| (name, &**value))
     }
+
+    /// A checksum of where the groups run that the action is about.
+    fn owners(&self, groups: &[GroupView]) -> String {
+        let is_about = |it: &&GroupView| self.group.is_empty() || it.group.name == self.group;
+        let owners = groups.iter().filter(is_about).map(|it| (&it.group.name, &it.nodes));
+        digest(&serde_json::to_string(&Vec::from_iter(owners)).unwrap_or_default())
+    }
 }
 
-/// An action on a group or node. Omits `node` if it is the one that serves the page.
-fn action(view: &View, what: &str, group: &str, node: &str) -> FormAction {
-    let node = if node == view.node { "" } else { node };
+/// Whether a group has moved since the user was asked to confirm an action.
+pub(crate) fn is_outdated(view: &View, action: &FormAction) -> bool {
+    !action.seen.is_empty() && action.seen != action.owners(&serving::all(view))
+}
+
+/// An action on a group or node. Another node may have the page's address when it is submitted.
+fn action(what: &str, group: &str, node: &str) -> FormAction {
     let [what, group, node] = [what, group, node].map(str::to_owned);
     FormAction { what, group, node, ..FormAction::default() }
 }
@@ -87,9 +102,9 @@ pub(super) fn of_group(view: &View, reader: Reader<'_>, serving: &GroupView) -> 
     html! { div.do {
         @if let [node] = others[..] {
             @let text = msg!(page_move_to, node);
-            (button(view, reader, "/ask", &action(view, "takeover", name, node), &text))
+            (button(view, reader, "/ask", &action("takeover", name, node), &text))
         } @else if !others.is_empty() {
-            (form(view, reader, "/ask", &action(view, "takeover", name, ""), html! {
+            (form(view, reader, "/ask", &action("takeover", name, ""), html! {
                 label {
                     (say!(reader, page_move_to_one)) " "
                     select name="node" { @for node in &others { option { (node) } } }
@@ -98,7 +113,7 @@ pub(super) fn of_group(view: &View, reader: Reader<'_>, serving: &GroupView) -> 
             }))
         }
         @if let Some(node) = serving.node().filter(|_| serving.group.pinned) {
-            @let back = action(view, "failback", name, node);
+            @let back = action("failback", name, node);
             (button(view, reader, "/ask", &back, &msg!(page_move_back)))
         }
     } }
@@ -113,13 +128,13 @@ pub(super) fn of_resource(
 ) -> Markup {
     let of = |what, node| FormAction {
         resource: resource.to_owned(),
-        ..action(view, what, &serving.group.name, node)
+        ..action(what, &serving.group.name, node)
     };
     html! { @if view.user.is_some() { div.do {
         @if let Some(node) = serving.node() {
             (button(view, reader, "/ask", &of("restart", node), &msg!(page_restart, resource)))
         }
-        (button(view, reader, "/do", &of("clear", ""), &msg!(page_clear, resource)))
+        (button(view, reader, "/do", &of("clear", &view.node), &msg!(page_clear, resource)))
     } } }
 }
 
@@ -135,7 +150,7 @@ pub(super) fn of_nodes(view: &View, reader: Reader<'_>) -> Markup {
                 summary { (say!(reader, page_work, node = report.node)) }
                 div.do {
                     (maintenance(view, reader, report))
-                    (button(view, reader, "/ask", &action(view, what, "", &report.node), &text))
+                    (button(view, reader, "/ask", &action(what, "", &report.node), &text))
                 }
             }
         }
@@ -145,7 +160,7 @@ pub(super) fn of_nodes(view: &View, reader: Reader<'_>) -> Markup {
 fn maintenance(view: &View, reader: Reader<'_>, report: &Report) -> Markup {
     let on = report.maintenance.is_some();
     let state = if on { "off" } else { "on" }.to_owned();
-    let action = FormAction { state, ..action(view, "maintenance", "", &report.node) };
+    let action = FormAction { state, ..action("maintenance", "", &report.node) };
     if on {
         return button(view, reader, "/do", &action, &msg!(page_end_maintenance));
     }
@@ -169,7 +184,7 @@ pub(super) fn open(view: &View, reader: Reader<'_>) -> Markup {
             (render_message(words, reader))
             @if view.user.is_some() {
                 @let subject = subject.clone();
-                @let action = FormAction { subject, ..action(view, "acknowledge", "", "") };
+                @let action = FormAction { subject, ..action("acknowledge", "", "") };
                 " " (button(view, reader, "/do", &action, &msg!(page_acknowledge)))
             }
         } } }
@@ -178,7 +193,10 @@ pub(super) fn open(view: &View, reader: Reader<'_>) -> Markup {
 
 /// The confirmation of an action: its effect, and the button that runs it.
 pub(super) fn confirm(view: &View, reader: Reader<'_>, action: &FormAction) -> Markup {
-    let (title, text) = question(view, reader, action, &serving::all(view));
+    let groups = serving::all(view);
+    let node = if action.node.is_empty() { &view.node } else { &action.node }.clone();
+    let action = &FormAction { node, seen: action.owners(&groups), ..action.clone() };
+    let (title, text) = question(reader, action, &groups);
     html! {
         h1 { (title) }
         @if !text.is_empty() { p.lead { (text) } }
@@ -189,13 +207,8 @@ pub(super) fn confirm(view: &View, reader: Reader<'_>, action: &FormAction) -> M
     }
 }
 
-fn question(
-    view: &View,
-    reader: Reader<'_>,
-    action: &FormAction,
-    groups: &[GroupView],
-) -> (String, String) {
-    let node = if action.node.is_empty() { &view.node } else { &action.node };
+fn question(reader: Reader<'_>, action: &FormAction, groups: &[GroupView]) -> (String, String) {
+    let node = &action.node;
     let group = groups.iter().find(|serving| serving.group.name == action.group);
     match (action.what.as_str(), group) {
         ("takeover", Some(serving)) => {
@@ -241,7 +254,8 @@ fn question(
             say!(reader, page_ask_end_standby_text, node),
         ),
         _ => {
-            let words: Vec<&str> = action.fields().map(|(_, value)| value).collect();
+            let fields = action.fields().filter(|(name, _)| *name != "seen");
+            let words: Vec<&str> = fields.map(|(_, value)| value).collect();
             (say!(reader, page_ask_other), words.join(" "))
         }
     }
@@ -266,7 +280,8 @@ pub(super) fn login(view: &View, reader: Reader<'_>, wrong: Option<&Message>) ->
             p.lead { (render_message(&msg!(page_no_users), reader)) }
             div.do { (super::home_link(&msg!(page_back), reader)) }
         } @else {
-            form.login method="post" action={ "/login?lang=" (reader.language.code()) } {
+            form.login method="post"
+                action={ "/login?lang=" (reader.language.code()) (view.place) } {
                 label for="user" { (say!(reader, page_user)) }
                 input id="user" name="user" autocomplete="username" autocapitalize="none" required
                     autofocus;

@@ -32,7 +32,7 @@ mod times;
 mod verdict;
 mod watches;
 
-pub(super) use forms::FormAction;
+pub(super) use forms::{FormAction, is_outdated};
 #[cfg(feature = "samples")]
 pub(super) use samples::pages as sample_pages;
 pub(super) use verdict::health_problems;
@@ -95,10 +95,13 @@ fn live_document(
     (title, level): (&str, VerdictLevel),
     main: Markup,
 ) -> String {
+    let unknown = say!(reader, page_no_connection);
     let rest = html! {
         script src="/page.js" defer {}
         p id="lost" role="status" data-text=(say!(reader, page_lost, time = "{0}"))
-            data-nodes=(say!(reader, page_try_nodes)) {}
+            data-nodes=(say!(reader, page_try_nodes)) data-headline=(unknown)
+            data-title={ (unknown.trim_end_matches('.')) " – " (view.cluster) }
+            data-icon=(verdict::icon(VerdictLevel::Alarm)) {}
         p id="news" class="sr" role="status" {}
         noscript { p.still {
             (say!(reader, page_as_of, time = times::clock(view.now))) " "
@@ -164,7 +167,7 @@ fn home_link(label: &Message, reader: Reader<'_>) -> Markup {
 
 fn content(view: &View, reader: Reader<'_>, groups: &[GroupView], verdict: &Verdict) -> Markup {
     html! {
-        (top(view, reader, "/"))
+        (top(view, reader, "/", ""))
         (verdict::section(view, reader, groups, verdict))
         div { (groups::section(view, reader, groups)) (balance::section(view, reader)) }
         div.nodes {
@@ -182,8 +185,9 @@ fn content(view: &View, reader: Reader<'_>, groups: &[GroupView], verdict: &Verd
     }
 }
 
-/// The header: cluster, serving node, language switch and login. `path` is the current page's.
-fn top(view: &View, reader: Reader<'_>, path: &str) -> Markup {
+/// The header: cluster, serving node, language switch and login. `path` and `filter` are the
+/// current page's.
+fn top(view: &View, reader: Reader<'_>, path: &str, filter: &str) -> Markup {
     let other =
         if reader.language == Language::English { Language::Spanish } else { Language::English };
     let (code, other) = (reader.language.code(), other.code());
@@ -196,16 +200,16 @@ fn top(view: &View, reader: Reader<'_>, path: &str) -> Markup {
             }
         }
         nav aria-label=(say!(reader, page_options)) {
-            a href={ (path) "?lang=" (other) } hreflang=(other) lang=(other) {
+            a href={ (path) "?lang=" (other) (filter) } hreflang=(other) lang=(other) {
                 (say!(reader, page_other_language))
             }
             @if let Some(user) = &view.user {
-                form method="post" action={ "/logout?lang=" (code) } {
+                form method="post" action={ "/logout?lang=" (code) (view.place) } {
                     (hidden("token", &view.token))
                     (user) " " button { (say!(reader, page_log_out)) }
                 }
             } @else {
-                a href={ "/login?lang=" (code) } { (say!(reader, page_log_in)) }
+                a href={ "/login?lang=" (code) (view.place) } { (say!(reader, page_log_in)) }
             }
         }
     } }

@@ -7,6 +7,8 @@
   // The server sends an event each second. Reconnect after this many milliseconds without one: the
   // node may have lost power without closing the connection.
   const SILENCE = 3000;
+  // After this many milliseconds, which is longer than a takeover, what the page shows is the past.
+  const STALE = 5000;
   // After this many milliseconds, give up on the address and try the nodes' own addresses.
   const GONE = 10000;
   const { version } = document.querySelector('h1').dataset;
@@ -57,6 +59,18 @@
     if (first.textContent !== before) news.textContent = first.textContent;
   };
 
+  // Each new connection begins with the whole page, which undoes this.
+  const showAsPast = () => {
+    const first = document.querySelector('h1');
+    if (first.textContent === lost.dataset.headline) return;
+    Object.assign(first.closest('.verdict').dataset, { mood: 'alarm', stale: 'lost' });
+    first.className = '';
+    first.textContent = news.textContent = lost.dataset.headline;
+    document.title = lost.dataset.title;
+    icon.href = lost.dataset.icon;
+    connect();
+  };
+
   const connect = () => {
     if (source) source.close();
     asked = Date.now();
@@ -99,7 +113,8 @@
     const now = Date.now();
     if (now - heard < SILENCE) return;
     if (!lost.textContent) {
-      const time = new Date(heard).toTimeString().slice(0, 5);
+      const style = { dateStyle: 'medium', timeStyle: 'short', hourCycle: 'h23' };
+      const time = new Date(heard).toLocaleString(main.dataset.lang, style);
       lost.textContent = lost.dataset.text.replace('{0}', time);
       // Offer links too, because a script cannot reach a node with an untrusted certificate.
       if (elsewhere().length) lost.append(' ', lost.dataset.nodes);
@@ -108,6 +123,7 @@
         lost.append(' ', Object.assign(document.createElement('a'), link));
       }
     }
+    if (now - heard >= STALE) showAsPast();
     if (now - heard >= GONE && now - tried >= SILENCE) failOver();
     if (now - asked >= SILENCE / 2) connect();
   }, 500);

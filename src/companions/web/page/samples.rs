@@ -1,11 +1,13 @@
 //! Sample situations that the page must make clear at a glance, built as the web companion builds
 //! them: from reports of the nodes and from records.
 use super::{FormAction, WatchFilter, WatchesPage};
+use crate::history::ShownEvent;
 use crate::view::{GroupUptime, PeerView, View};
 use latido_api::ConditionReport;
 use latido_api::balance::{BalanceReport, BalanceSummary, RealServerReport, VirtualServiceReport};
 use latido_api::health::{HealthReport, HealthState};
 use latido_api::history::{Objective, Record, RecordTerm};
+use latido_api::history::{Span, availability};
 use latido_api::report::{
     CheckReport, GroupReport, LinkReport, MaintenanceReport, NodeReport, PeerLinkReport, Quorum,
     Report, ResourceReport, TermReport,
@@ -281,16 +283,18 @@ fn view(own: Report, others: Vec<Report>, history: &[Record]) -> View {
     };
     let served = |group: &GroupReport| {
         let objective = (group.name == "web").then_some(Objective(0.999));
-        GroupUptime::of(history, &group.name, objective, NOW)
+        let all = availability(history, &group.name, Span { from: 0.0, to: NOW });
+        GroupUptime::of(history, (&group.name, &all), objective, NOW)
     };
+    let served: Arc<[GroupUptime]> = own.groups.iter().map(served).collect();
     View {
         node: own.node.clone(),
         cluster: "home".into(),
         now: NOW,
         age: Duration::from_millis(400),
         others: others.into_iter().map(neighbour).collect(),
-        events: history.iter().rev().take(60).cloned().collect(),
-        served: own.groups.iter().map(served).collect(),
+        events: ShownEvent::last(history, &served),
+        served,
         has_users: true,
         status: Some(Arc::new(own)),
         ..View::default()

@@ -11,8 +11,8 @@ use std::time::Duration;
 /// report predates a takeover.
 const OVERLAP_MIN: f64 = 1.5;
 
-/// The status age at which the engine counts as unresponsive. It normally refreshes within 10 s.
-pub(super) const STALE: Duration = Duration::from_secs(15);
+/// The age at which a peer's status is dropped. It normally refreshes within 10 s.
+const STALE: Duration = Duration::from_secs(15);
 
 /// A group, combined from the reports of all nodes.
 pub(super) struct GroupView<'a> {

@@ -56,7 +56,7 @@ fn a_report_from_before_a_takeover_is_no_second_owner() {
     stale.age = Duration::from_secs(4);
     view.others = vec![stale];
     Arc::make_mut(view.status.as_mut().expect("a report")).nodes[0].silence_ms = Some(5_000);
-    for served in &mut view.served {
+    for served in Arc::make_mut(&mut view.served) {
         served.began.insert("pi".into(), view.now - 2.0);
     }
     let page = whole(&view, English);
@@ -165,10 +165,9 @@ fn nothing_from_outside_becomes_markup() {
     let mut view = samples::logged_in();
     (view.cluster, view.node, view.user) = (odd.into(), odd.into(), Some(odd.into()));
     view.open = vec![(odd.into(), odd.into())];
-    view.events.push(Record::new(odd, odd, odd));
-    let event = &mut view.events[0];
-    (event.node, event.event) = (odd.into(), "resource".into());
-    (event.text, event.group) = (odd.into(), Some(odd.into()));
+    let event = Record { node: odd.into(), group: Some(odd.into()), ..Record::new(odd, odd, odd) };
+    view.events = crate::history::ShownEvent::last(&[event], &[]);
+    (view.refusal, view.place) = (Some(odd.into()), odd.into());
     for status in
         view.status.iter_mut().chain(view.others.iter_mut().flat_map(|one| &mut one.status))
     {
@@ -317,4 +316,22 @@ fn a_visitor_gets_the_headline_and_the_figures_but_no_outside_text() {
         assert_eq!(figures(visitor), figures(English.into()), "{name}");
     }
     assert!(whole(&samples::failing_service(), English).contains("Bad Gateway"));
+}
+
+#[test]
+fn unplanned_outages_are_listed_first_and_the_rest_are_counted() {
+    use latido_api::history::{Availability, Outage, Span};
+    let mut view = samples::healthy();
+    let outage = |day: u32| {
+        let from = view.now - f64::from(day) * 86_400.0;
+        let cause = if day == 25 { "check" } else { "drill" }.into();
+        Outage { span: Span { from, to: from + 1.0 }, planned: day != 25, cause, lasts: false }
+    };
+    let (known, outages) = (Span { from: 1.0, to: view.now }, (1..=25).rev().map(outage).collect());
+    let all = Availability { known, outages, ..Availability::default() };
+    view.served = [crate::view::GroupUptime::of(&[], ("web", &all), None, view.now)].into();
+    let text = shown(&whole(&view, English));
+    let list = text.split_once("25 s of downtime").expect("a list").1;
+    assert!(list.find("it failed its check") < list.find("a drill"), "{list}");
+    assert!(list.contains("it failed its check") && list.contains("15 more"), "{list}");
 }

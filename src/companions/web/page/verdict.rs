@@ -9,9 +9,12 @@ use latido_api::report::Report;
 use latido_api::verdict::{Verdict, VerdictLevel, next_owner, standing_risk, unserved, verdict};
 use latido_messages::{Message, Reader, ids, msg};
 use maud::{Markup, html};
+use std::time::Duration;
 
 /// Number of problems visible without expanding the list.
 const SHOWN: usize = 3;
+/// The status age at which the engine counts as unresponsive. An open page asks it every second.
+const UNRESPONSIVE: Duration = Duration::from_secs(5);
 
 fn word(level: VerdictLevel) -> &'static str {
     match level {
@@ -44,7 +47,7 @@ pub(super) fn title(verdict: &Verdict, view: &View, reader: Reader<'_>) -> Strin
 /// The verdict, from the reports of all nodes.
 pub(super) fn of(view: &View, groups: &[GroupView]) -> Verdict {
     let alarm = |message| Verdict { level: VerdictLevel::Alarm, message };
-    let Some(status) = view.status.as_deref().filter(|_| view.age < serving::STALE) else {
+    let Some(status) = view.status.as_deref().filter(|_| view.age < UNRESPONSIVE) else {
         return alarm(msg!(page_silent, node = view.node));
     };
     if let Some(twice) = groups.iter().find(|group| group.has_two_owners()) {
@@ -100,7 +103,12 @@ pub(super) fn section(
         .filter(|_| verdict.level == VerdictLevel::Healthy)
         .and_then(standing_risk);
     let (first, rest) = found.split_at(found.len().min(SHOWN));
-    html! { section.verdict data-mood=(word(verdict.level)) {
+    html! { section.verdict data-mood=(word(verdict.level)) data-stale[silent] {
+        @if let Some(why) = &view.refusal {
+            p.notice id="refusal" role="alert" {
+                b { (say!(reader, page_refused_command)) } " " (render_message(why, reader))
+            }
+        }
         @for (report, _) in serving::reports(view) { (maintenance(report, view.now, reader)) }
         h1 data-title=(title(verdict, view, reader)) data-icon=(icon(verdict.level))
             data-version=(env!("CARGO_PKG_VERSION")) {

@@ -43,6 +43,11 @@ impl WatchFilter {
         query
     }
 
+    /// The query parameters that name this page with this filter.
+    pub(crate) fn place(&self) -> String {
+        format!("&page=watches{}", self.query())
+    }
+
     /// The services of a watch that are shown, in their order.
     fn services<'a>(&self, watch: &'a WatchReport) -> Vec<&'a WatchedService> {
         let hosts = watch.hosts.join(" ");
@@ -95,7 +100,7 @@ impl WatchesPage<'_> {
         let (level, sentence) = self.verdict(reader);
         let main = html! {
             main data-lang=(reader.language.code()) class="watches"
-                data-follow={ "&page=watches" (self.filter.query()) } { (self.content(reader)) }
+                data-follow=(self.filter.place()) { (self.content(reader)) }
         };
         super::live_document(self.view, reader, (&self.title(&sentence), level), main)
     }
@@ -134,7 +139,7 @@ impl WatchesPage<'_> {
             Err(why) => vec![why.clone()],
         };
         html! {
-            (super::top(self.view, reader, "/watches"))
+            (super::top(self.view, reader, "/watches", &self.filter.query()))
             div.verdict {
                 h1 data-title=(self.title(&sentence)) data-icon=(super::verdict::icon(level))
                     data-version=(env!("CARGO_PKG_VERSION"))
@@ -409,6 +414,7 @@ fn table(title: &Message, reader: Reader<'_>, columns: &[Message], rows: Markup)
             thead { tr { @for column in columns { th scope="col" { (column.render(reader)) } } } }
             tbody { (rows) }
         }
+        @if rows.0.is_empty() { p.soft { (say!(reader, page_no_rows)) } }
     } }
 }
 

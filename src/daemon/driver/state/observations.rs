@@ -21,6 +21,8 @@ pub enum Observer {
     Resources,
     /// The sensor of the kind of resource with this name.
     Kind(&'static str),
+    /// The monitoring of the interfaces.
+    Carrier,
     /// The monitoring of this machine's own addresses and routes.
     Network,
     /// The comparison of the route to a floating address with its network.
@@ -47,6 +49,8 @@ struct ObservationsShared {
     reasons: Mutex<Reasons>,
     /// For each group, the latest reason why clients were not served, even if it has ended.
     last_failures: Mutex<BTreeMap<usize, (Instant, Message)>>,
+    /// Why groups have no network for their addresses.
+    unable: Mutex<BTreeMap<(usize, Observer), Message>>,
     engine: OnceLock<Sender<SensorEvent>>,
     /// An administrator has said that a failed notify program is fixed.
     notify_cleared: AtomicBool,
@@ -135,6 +139,18 @@ impl Observations {
     /// The reasons of one observer.
     pub fn by(&self, group: usize, what: Observation, by: Observer) -> Vec<Message> {
         lock(&self.0.reasons).get(&(group, what, by)).cloned().unwrap_or_default()
+    }
+
+    /// Sets or clears an observer's reason why a group has no network here.
+    pub fn set_unable(&self, group: usize, by: Observer, why: Option<Message>) {
+        let mut all = lock(&self.0.unable);
+        all.remove(&(group, by));
+        all.extend(why.map(|why| ((group, by), why)));
+    }
+
+    /// The most basic of those reasons.
+    pub fn why_unable(&self, group: usize) -> Option<Message> {
+        lock(&self.0.unable).iter().find(|(key, _)| key.0 == group).map(|(_, why)| why.clone())
     }
 
     /// Notes that a failed notify program is fixed.

@@ -49,7 +49,10 @@ impl OpenDrill {
                 }
                 DrillAction::Log(text, has_passed) => {
                     let level = if has_passed { Level::Notice } else { Level::Warning };
-                    to.push(OrderAction::Log(level, msg!(labelled, label = "drill", text)));
+                    to.push(OrderAction::Log(
+                        level,
+                        msg!(labelled, label = msg!(drill_label), text),
+                    ));
                 }
             }
         }

@@ -251,6 +251,7 @@ fn group_report(
             .get(group.index())
             .map(|span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX)),
         held_back: guards::held_back(known, names, messages),
+        unable: facts.obstacles.why_unable(group.index()).map(|why| messages.add(&why)),
         prefer,
         objective: facts.objectives.get(group.index()).copied().flatten(),
         resources: resources::report(group, facts, messages),

@@ -51,7 +51,7 @@ pub(super) fn refusal(
     }
     let is_calm = group.health.state == HealthState::Serving && group.health.ordered.is_none();
     let Some(owner) = group.owner.as_deref().filter(|owner| is_calm && *owner != target) else {
-        let why = msg!(drill_not_serving, state = health_line(group));
+        let why = msg!(drill_not_serving, state = health_line(group, view.status));
         return Some(DrillRefusal { why, fix: see_status(), may_pass: !group.stopped_by_hand });
     };
     // A check that only an owner can pass shows nothing before the move.

@@ -328,9 +328,10 @@ impl DrillTrip {
     }
 
     /// The reason that a node gives for its failure in this drill.
-    fn complaint(&self, view: DrillView<'_>, node: &str) -> Option<String> {
-        let (term, text) = view.trials.of(node, &self.before.name)?.complaint.clone()?;
-        (term > self.before.term.count).then_some(text)
+    fn complaint(&self, view: DrillView<'_>, node: &str) -> Option<Message> {
+        let theirs = view.trials.of(node, &self.before.name)?;
+        let (term, text) = theirs.complaint.as_ref()?;
+        (*term > self.before.term.count).then(|| theirs.translatable(text))
     }
 
     fn explain(
@@ -347,9 +348,10 @@ impl DrillTrip {
             return None;
         }
         let served_at = theirs.and_then(|it| it.served_at);
-        let failure = DrillFailure { node, served_at, kind, detail: detail.unwrap_or_default() };
-        let state = latido_api::health::health_line(group);
-        let text = msg!(drill_failed, what = failure.message(&group.name), state);
+        let detail = detail.unwrap_or_default().into();
+        let failure = DrillFailure { node, served_at, kind, detail };
+        let state = latido_api::health::health_line(group, view.status);
+        let text = msg!(drill_failed, what = failure.message(&group.name, theirs), state);
         let fix = msg!(drill_failed_fix, node = self.target, group = group.name);
         actions.push(DrillAction::Record(group.name.clone(), failure));
         Some(TripResult::Failed(text, fix))

@@ -13,7 +13,7 @@ use latido_core::observations::Observation;
 use latido_core::time::{Duration, Instant};
 use latido_driver::state::SensorEvent;
 use latido_driver::state::{Observations, Observer};
-use latido_messages::msg;
+use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::mailbox::Sender;
 use latido_platform::netlink::{Interface, NetChange, NetlinkMonitor, NetlinkSocket};
@@ -241,9 +241,12 @@ impl CarrierWatcher {
             };
             // Uplink addresses are optional as long as at least one of the group's addresses is
             // usable. Internet access is a separate condition.
-            let (mut all, mut any) = (true, addresses.is_empty());
+            let (mut all, mut any, mut why) = (true, addresses.is_empty(), None);
             for place in addresses.iter_mut() {
                 let now = reached(place);
+                if !now && all {
+                    why = Some(why_unusable(place, &known));
+                }
                 all &= now || place.0.spare;
                 any |= now;
             }
@@ -257,10 +260,25 @@ impl CarrierWatcher {
             let what = (Observation::Warning, Observer::Network);
             self.observations.set(index, what, guessed.take(1).collect());
             let now = all && any;
+            self.observations.set_unable(index, Observer::Carrier, why.filter(|_| !now));
             if std::mem::replace(reported, now) != now {
                 self.sender.put(SensorEvent::Able(id, now));
             }
         }
+    }
+}
+
+/// Why an address cannot be used on its configured interface, or on the one `found` for it.
+fn why_unusable((address, found): &(AddressConfig, Option<u32>), known: &[Interface]) -> Message {
+    let card = known.iter().find(|it| match &address.interface {
+        Some(name) => it.name == *name,
+        None => Some(it.index) == *found,
+    });
+    match (card, &address.interface) {
+        (Some(card), _) if !card.up => msg!(unable_interface_down, interface = card.name),
+        (Some(card), _) if !card.carrier => msg!(unable_no_carrier, interface = card.name),
+        (None, Some(interface)) => msg!(unable_no_interface, interface),
+        _ => msg!(unable_no_subnet, address = address.address),
     }
 }
 

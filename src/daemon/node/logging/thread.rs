@@ -22,8 +22,8 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::SystemTime;
 
-/// Capacity of the notice queue.
-const NOTICES: usize = 256;
+/// Capacity of the notice queue. A move of the most groups makes about 200.
+const NOTICES: usize = 1024;
 /// Capacity of the log record queue.
 const RECORDS: usize = 256;
 /// The number of events kept for `latido status`.
@@ -91,6 +91,7 @@ impl NoticeSender {
     /// Logs what happened at `now`. Dropped notices are counted.
     pub fn log(&mut self, now: Instant, notice: Notice) {
         if !self.offer(now, notice) {
+            self.shared.has_lost_notices.store(true, Ordering::Relaxed);
             self.shared.lost.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -281,6 +282,7 @@ impl LogRecord {
 struct LoggerShared {
     wakeup: OwnedFd,
     lost: AtomicU32,
+    has_lost_notices: AtomicBool,
     reopen: AtomicBool,
     end: AtomicBool,
     ended: AtomicBool,
@@ -319,6 +321,7 @@ pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, No
     let shared = Arc::new(LoggerShared {
         wakeup,
         lost: AtomicU32::new(0),
+        has_lost_notices: AtomicBool::new(false),
         reopen: AtomicBool::new(false),
         end: AtomicBool::new(false),
         ended: AtomicBool::new(false),
@@ -423,6 +426,9 @@ impl LogWriter {
             self.note(record.filter(|record| written || record.is_of_group()));
             let LogMessage { level, text, message } = sentence;
             self.shared.history.push(PastEvent { wall, at, level, text, cause: None, message });
+        }
+        if self.shared.has_lost_notices.swap(false, Ordering::Relaxed) {
+            self.shared.journal.get().inspect(|journal| journal.note_loss());
         }
         let now = latido_platform::clock::now();
         self.repeat(|heartbeat_log| heartbeat_log.quiet(now).into_iter().collect());

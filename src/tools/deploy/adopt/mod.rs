@@ -188,7 +188,7 @@ fn verify(nodes: &BothNodes) -> Result<String, String> {
     let _ = Goal::new([Demand::Serving, Demand::NoProblem]).wait(&nodes[0], 5);
     let status = nodes[0].report()?;
     let mut lines = vec![format!("Latido is running on {} and {}", nodes[0].name, nodes[1].name)];
-    lines.extend(status.groups.iter().map(health_line));
+    lines.extend(status.groups.iter().map(|it| String::from(health_line(it, &status))));
     lines.extend(status.problems.iter().map(|problem| format!("Problem: {problem}")));
     lines.push("To test the pair: `latido switchover`. To go back: `latido adopt --undo`".into());
     Ok(lines.join("\n  "))

@@ -138,7 +138,7 @@ pub fn is_absence(record: &Record) -> bool {
 }
 
 /// When the state began that a `health` record reports.
-fn began(record: &Record) -> f64 {
+pub(super) fn began(record: &Record) -> f64 {
     record.time - record.took_ms.unwrap_or(0.0) / 1e3
 }
 

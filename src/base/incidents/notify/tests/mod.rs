@@ -242,10 +242,11 @@ fn a_takeover_is_one_message_and_its_end_another() {
     let (_, message) = &pair.companions[0].sent[0];
     assert_eq!(message.importance, Importance::Warning);
     let paragraphs: Vec<&str> = message.text.split("\n\n").collect();
-    assert_eq!(paragraphs.len(), 3, "{}", message.text);
+    assert_eq!(paragraphs.len(), 4, "{}", message.text);
+    assert!(paragraphs[2].starts_with("This is repeated every 24h"), "{}", message.text);
     assert!(paragraphs[0].ends_with("\nweb was unavailable for 2.30 s."), "{}", message.text);
     assert!(paragraphs[1].contains("pi: takeover 4"), "{}", message.text);
-    assert_eq!(paragraphs[2], "Cluster home, sent by pi.");
+    assert_eq!(paragraphs[3], "Cluster home, sent by pi.");
     pair.back();
     pair.advance(600.0);
     assert_eq!(pair.titles()[1..], ["laptop is back"]);
@@ -312,13 +313,27 @@ fn reminders_repeat_until_acknowledged() {
     pair.advance(1300.0);
     let still = "ongoing: web runs on pi now: laptop is dead";
     assert_eq!(pair.titles()[1..], [still, still]);
-    assert!(pair.companions[0].sent[0].1.text.contains("sudo latido notify ack 'node:laptop'"));
+    assert!(pair.companions[0].sent[0].1.text.contains("sudo latido notify ack node:laptop`"));
     assert_eq!(pair.companions[0].notifier.open().len(), 1);
     let (cause, by) = (Some("node:laptop".to_owned()), Some("ana".to_owned()));
     pair.note(0, Record { cause, by, ..Record::new("acknowledged", "info", "ana: on my way") });
     pair.advance(3600.0);
     assert_eq!(pair.titles().len(), 3);
     assert!(pair.companions[0].notifier.open().is_empty());
+}
+
+#[test]
+fn a_dead_node_is_repeated_daily_by_default() {
+    for (repeat, count) in [(None, 2), (Some(Duration::ZERO), 1)] {
+        let mut pair = Pair::new(&Notify { repeat, ..notify() });
+        pair.takeover(4);
+        pair.advance(100.0);
+        pair.now += 86_000.0;
+        pair.advance(10.0);
+        assert_eq!(pair.titles().len(), 1);
+        pair.advance(1000.0);
+        assert_eq!(pair.titles().len(), count);
+    }
 }
 
 #[test]
@@ -734,6 +749,6 @@ fn an_automatic_return_is_notified() {
     pair.note(1, Record { peer: Some("pi".into()), ..record });
     pair.served("pi");
     pair.advance(60.0);
-    assert_eq!(pair.titles(), ["web runs on pi now"]);
+    assert_eq!(pair.titles(), ["web has returned to pi, its preferred node"]);
     assert_eq!(pair.companions[0].sent[0].1.importance, Importance::Info);
 }

@@ -302,6 +302,8 @@ impl NetworkWatcher {
         }
         let before = std::mem::replace(&mut self.unable, unable);
         for group in GroupId::all().filter(|it| before.contains(*it) != unable.contains(*it)) {
+            let why = unable.contains(group).then(|| msg!(unable_no_own_address));
+            self.facts.obstacles.set_unable(group.index(), Observer::Network, why);
             self.sender.put(SensorEvent::OwnAddress(group, !unable.contains(group)));
         }
     }

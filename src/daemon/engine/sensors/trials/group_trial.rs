@@ -7,18 +7,19 @@ use super::port_watch::{PortContext, PortWatch};
 use super::records::GroupRecord;
 use crate::state::facts::Facts;
 use crate::state::trials::board::KnownTrials;
-use crate::state::trials::bulletin::{GroupBulletin, TrialDetails, shortened};
+use crate::state::trials::bulletin::{GroupBulletin, QuotedSource, TrialDetails};
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_api::health::HealthState;
 use latido_api::placement::rank_of;
 use latido_api::report::GroupReport;
+use latido_api::trials::NodeTrial;
 use latido_config::{GroupConfig, NodeConfig, ResourceSpec, name_hash};
 use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::io::Phase;
 use latido_core::observations::Observation;
 use latido_driver::state::Observer;
-use latido_messages::Message;
+use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::thread::lock;
 use latido_resource::ResourceDefinition;
@@ -340,14 +341,18 @@ impl GroupTrial {
         let resources = || self.config.resources.iter().map(|it| &it.name).zip(&known);
         // The status may be a moment older than a failure.
         let since = self.undrilled_at - latido_core::time::Duration::from_millis(1_000);
-        let failed = resources().filter_map(|(name, it)| Some((it.last.as_ref()?, name)));
+        let failed = resources().filter_map(|(name, it)| Some((it.last.as_ref()?, name, it)));
+        let failed = failed.filter(|((at, _), ..)| *at >= since && Some(*at) > self.quoted_at[1]);
+        let failed = failed.max_by_key(|(last, name, _)| (*last, *name));
+        self.quoted_at[0] = self.quoted_at[0].max(failed.map(|((at, _), ..)| *at));
         let failed =
-            failed.filter(|((at, _), _)| *at >= since && Some(*at) > self.quoted_at[1]).max();
-        self.quoted_at[0] = self.quoted_at[0].max(failed.map(|((at, _), _)| *at));
-        let failed = failed.map(|((_, why), name)| format!("{name}: {why}"));
-        let checks = resources().flat_map(|(name, it)| it.checks.iter().map(move |it| (name, it)));
-        let check =
-            || checks.filter(|it| !it.1.1).map(|(name, it)| format!("{name}: {}", it.0)).next();
+            failed.map(|((_, why), label, it)| msg!(labelled, label, text = it.messages.get(why)));
+        let check = || {
+            resources().find_map(|(label, it)| {
+                let (_, status) = it.checks.iter().zip(&it.check_details).find(|it| !it.0.1)?;
+                Some(msg!(labelled, label, text = status.message))
+            })
+        };
         let outside = || {
             let own = [Observation::FailsFromOutside, Observation::NotifyFailed]
                 .map(|what| facts.obstacles.of(self.index, what));
@@ -355,10 +360,11 @@ impl GroupTrial {
             let is_here = group.local == Phase::Running;
             let present = own.concat().into_iter().chain(warning).find(|_| is_here);
             let past = || facts.obstacles.failure_since(self.index, self.arrived_at?);
-            present.or_else(past).map(String::from)
+            present.or_else(past)
         };
         if let Some(text) = failed.or_else(outside).or_else(check) {
-            self.complaint = Some(shortened(&text));
+            let (text, source) = QuotedSource::of(text);
+            (self.complaint, self.record.quoted) = (Some(text), source);
         }
     }
 
@@ -369,6 +375,10 @@ impl GroupTrial {
         let is_over = |it: &&GroupReport| it.health.drill.as_ref() != Some(&facts.node);
         let age = served_at.map(|_| self.now.age_of(served_with, self.has_run));
         let term = group.filter(is_over).map(|group| group.term.count);
+        let has_failed = |it: &NodeTrial| it.node == facts.node && it.drill_failure.is_some();
+        let is_quoted = group.is_none_or(|group| {
+            is_over(&group) && (self.complaint.is_some() || group.trials.iter().any(has_failed))
+        });
         GroupBulletin {
             name: name_hash(&self.config.name),
             served_at: *served_at,
@@ -387,6 +397,7 @@ impl GroupTrial {
                 releases: self.releases,
                 needs: self.record.needs.clone(),
                 lack: self.needs.lack.clone(),
+                quoted: self.record.quoted.clone().filter(|_| is_quoted),
             },
         }
     }

@@ -2,7 +2,7 @@
 //! changed.
 use super::fingerprint::GroupFingerprint;
 use crate::state::trials::board::ScheduleRefusal;
-use crate::state::trials::bulletin::DrillFailure;
+use crate::state::trials::bulletin::{DrillFailure, QuotedSource};
 use crate::state::trials::needs::MachineNeed;
 use crate::state::trials::ports::LearntPorts;
 use latido_api::Level;
@@ -41,6 +41,9 @@ pub(super) struct GroupRecord {
     /// The fingerprint of the configuration under which the ports and needs were learnt.
     pub(super) learnt_with: u32,
     pub(super) failures: Vec<DrillFailure>,
+    /// This node's last complaint in a drill.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) quoted: Option<QuotedSource>,
 }
 
 /// The file, and what was last written to it.

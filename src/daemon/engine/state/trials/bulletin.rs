@@ -2,6 +2,7 @@
 use super::needs::{MachineNeed, StandbyLack};
 use super::ports::{ClientPort, LearntPorts};
 use latido_config::name_hash;
+use latido_messages::{Message, msg};
 use latido_resource::service_files::FileChecksums;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,6 +13,8 @@ const PIECES_MAX: usize = latido_core::limits::GROUPS_MAX;
 const LEN_MAX: usize = PIECE_LEN * PIECES_MAX;
 /// The longest text, in bytes. It takes a heartbeat for each piece.
 const TEXT_MAX: usize = 320;
+/// The longest source of a text, in bytes.
+const SOURCE_MAX: usize = 640;
 
 /// One node's entry for one group.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -51,9 +54,40 @@ pub(crate) struct TrialDetails {
     /// What the group has last been seen to use on an owner.
     pub(crate) needs: BTreeSet<MachineNeed>,
     pub(crate) lack: Option<StandbyLack>,
+    /// The last complaint in translatable form, while a drill's failure here quotes it.
+    pub(crate) quoted: Option<QuotedSource>,
+}
+
+/// The id and the arguments of a complaint.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct QuotedSource {
+    /// The hash of its English text.
+    text: u32,
+    /// A [`MessageSource`](latido_messages::MessageSource), which postcard cannot read back.
+    json: String,
+}
+
+impl QuotedSource {
+    /// The English text of a complaint, and its source unless that is long.
+    pub(crate) fn of(complaint: Message) -> (String, Option<QuotedSource>) {
+        let text = shortened(complaint.as_str());
+        let json = serde_json::to_string(&complaint.one_line(TEXT_MAX).source()).ok();
+        let json = json.filter(|json| json.len() <= SOURCE_MAX);
+        let source = json.map(|json| QuotedSource { text: name_hash(&text), json });
+        (text, source)
+    }
 }
 
 impl GroupBulletin {
+    /// A complaint of this entry's node, as a translatable message if possible.
+    pub(crate) fn translatable(&self, text: &str) -> Message {
+        let quoted = self.details.quoted.as_ref().filter(|it| it.text == name_hash(text));
+        Message::from_parts(
+            text,
+            quoted.and_then(|it| serde_json::from_str(&it.json).ok()).as_ref(),
+        )
+    }
+
     fn encode(&self) -> Option<Vec<u8>> {
         let bytes = postcard::to_extend(self, Vec::new()).ok()?;
         match self.details == TrialDetails::default() {
@@ -106,20 +140,23 @@ pub(crate) enum DrillFault {
 }
 
 impl DrillFailure {
-    pub(crate) fn message(&self, group: &str) -> latido_messages::Message {
+    /// `theirs` is the entry of the node on which it has failed.
+    pub(crate) fn message(&self, group: &str, theirs: Option<&GroupBulletin>) -> Message {
         let fault = match self.kind {
             DrillFault::Start => "start",
             DrillFault::Failing => "failing",
             DrillFault::Unconfirmed => "unconfirmed",
             DrillFault::Slow => "slow",
         };
-        let detail = Some(self.detail.as_str()).filter(|detail| !detail.is_empty());
-        latido_messages::msg!(drill_failure, group, node = self.node, fault, detail)
+        let detail =
+            theirs.map_or_else(|| (&self.detail).into(), |it| it.translatable(&self.detail));
+        let detail = Some(detail).filter(|detail| !detail.is_empty());
+        msg!(drill_failure, group, node = self.node, fault, detail)
     }
 }
 
 /// One line of at most [`TEXT_MAX`] bytes. A program's last words say most, so the middle goes.
-pub(crate) fn shortened(text: &str) -> String {
+fn shortened(text: &str) -> String {
     let text = Vec::from_iter(text.split_whitespace()).join(" ");
     if text.len() <= TEXT_MAX {
         return text;
@@ -148,6 +185,10 @@ pub(crate) fn encode(groups: &[GroupBulletin], files: &FileBulletin) -> Vec<Bull
     };
     let (mut groups, mut bytes) = (groups.to_vec(), pack(groups));
     while bytes.len() > LEN_MAX {
+        if groups.iter_mut().any(|it| it.details.quoted.take().is_some()) {
+            bytes = pack(&groups);
+            continue;
+        }
         let mut failures = groups.iter_mut().flat_map(|it| &mut it.failures);
         if let Some(failure) = failures.find(|it| !it.detail.is_empty()) {
             failure.detail.clear();

@@ -33,7 +33,7 @@ impl KnownTrials {
                 tried: failure.is_none() && entry.is_some_and(|it| it.is_tried),
                 doubt: entry.and_then(doubt),
                 served_at: entry.and_then(|it| it.served_at),
-                drill_failure: failure.map(|(_, it)| messages.add(&it.message(group))),
+                drill_failure: failure.map(|(_, it)| messages.add(&it.message(group, entry))),
                 drilled_by: failure.map(|(driver, _)| driver.clone()),
             }
         };
@@ -56,7 +56,8 @@ impl KnownTrials {
         for node in nodes {
             let subject = format!("{group}/{node}");
             if let Some((_, failure)) = self.failure(node, group) {
-                let problem = msg!(problem_drill, what = failure.message(group), group);
+                let what = failure.message(group, self.of(node, group));
+                let problem = msg!(problem_drill, what, group);
                 all.push(ProblemKind::DrillFailed.about(&subject, problem));
             }
             if let Some(lack) = self.of(node, group).and_then(|it| it.details.lack.as_ref()) {
