@@ -17,6 +17,7 @@ mod guards;
 mod hardware;
 mod health;
 mod installed;
+mod interfaces;
 mod keepalived;
 mod keys;
 mod lab;

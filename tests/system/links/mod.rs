@@ -2,6 +2,7 @@
 mod adapters;
 mod alone;
 mod cable;
+mod fastest;
 mod figures;
 mod firewall;
 mod order;
