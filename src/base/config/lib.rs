@@ -529,6 +529,12 @@ impl Resource {
         !self.is_address() && !self.is_ipvs()
     }
 
+    /// Whether its failure leads to a restart. A load balancer fails by its real servers or by a
+    /// drain, which say nothing against its node.
+    pub fn restarts_on_failure(&self) -> bool {
+        self.monitoring.on_failure == OnFailure::Restart && !self.is_ipvs()
+    }
+
     /// Whether killing the resource's processes stops it completely. False for disks, which stay
     /// mounted, and for scripts whose effects are known to outlast their processes.
     pub fn ends_by_kill(&self) -> bool {

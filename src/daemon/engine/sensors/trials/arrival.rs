@@ -6,7 +6,7 @@ use super::listeners::is_bound_elsewhere;
 use crate::state::trials::DWELL;
 use latido_api::placement::rank_of;
 use latido_api::report::GroupReport;
-use latido_config::{Check, CheckKind, GroupConfig, OnFailure, Resource, Transport};
+use latido_config::{Check, CheckKind, GroupConfig, Resource, Transport};
 use latido_core::handicap::{Handicap, Handicaps};
 use latido_driver::state::{ResourceHealth, ResourceStatus};
 use latido_messages::{Message, ids, msg};
@@ -58,7 +58,7 @@ impl GroupArrival {
             Some(msg!(labelled, label = resource.name, text = why?))
         };
         let all = config.resources.iter().zip(known).filter(|_| own.heaviest_of(paused).is_none());
-        all.filter(|it| it.0.monitoring.on_failure == OnFailure::Restart).find_map(failure)
+        all.filter(|it| it.0.restarts_on_failure()).find_map(failure)
     }
 
     /// The answer of a failing check that waiting will not fix.
