@@ -127,7 +127,11 @@ fn a_firewall_that_drops_one_nodes_heartbeats_gets_no_node_called_dead() {
     let rules =
         "table inet cut { chain in { type filter hook input priority 0; udp dport 694 drop; }; }";
     scene.nft("pi", rules);
-    let first = wait::until(SOON, "a message", || titles(&web, "/a").pop()).expect("it comes");
-    assert_eq!(first, "pi receives no heartbeats from laptop, which is running");
-    assert!(!web.got()[0].body.contains("is dead"), "{}", web.got()[0].body);
+    wait::until(SOON, "a message", || titles(&web, "/a").pop()).expect("it comes");
+    // Each node may send one, because they cannot agree on a sender.
+    let is_wrong = |it: &Request| {
+        !it.body.contains("pi receives no heartbeats from laptop") || it.body.contains("is dead")
+    };
+    let wrong = || web.got().into_iter().find(is_wrong).map(|it| it.body);
+    wait::never(Duration::from_secs(8), "another cause", wrong).expect("none");
 }

@@ -30,7 +30,7 @@ pub fn of_cluster<'a>(reports: &[&'a Report]) -> Vec<ClusterProblem<'a>> {
         report.blocking.is_empty() && !own.any(|group| group.health.is_outage())
     });
     let mut all: Vec<ClusterProblem> = Vec::new();
-    for report in reports {
+    for report in &reports {
         for mut problem in of_node(report).into_iter().filter(NodeProblem::is_listed) {
             if problem.kind == ProblemKind::NodeSilent && runs(&problem.subject) {
                 let text = msg!(problem_node_unheard, node = report.node, peer = problem.subject);
@@ -49,5 +49,34 @@ pub fn of_cluster<'a>(reports: &[&'a Report]) -> Vec<ClusterProblem<'a>> {
             }
         }
     }
+    let is_pair = reports.first().is_some_and(|it| it.nodes.len() == 2);
+    only_causes(all, is_pair)
+}
+
+/// Leaves out the problems that only repeat what another one says about a group's standby.
+pub(super) fn only_causes(
+    mut all: Vec<ClusterProblem<'_>>,
+    is_pair: bool,
+) -> Vec<ClusterProblem<'_>> {
+    use ProblemKind::{DrillFailed, GroupFailed, NoStandby, NotReady, StandbyDiffers, Unable};
+    let known =
+        Vec::from_iter(all.iter().map(|it| (it.by, it.problem.kind, it.problem.subject.clone())));
+    all.retain(|ClusterProblem { by, problem, .. }| {
+        !known.iter().any(|(other, kind, subject)| {
+            let (group, node) = match kind {
+                DrillFailed | StandbyDiffers => subject.rsplit_once('/').unwrap_or_default(),
+                _ => (subject.as_str(), *other),
+            };
+            group == problem.subject
+                && match (problem.kind, kind) {
+                    (GroupFailed, DrillFailed) => node == *by,
+                    // With several standbys, it is news that none is left.
+                    (NoStandby, DrillFailed | StandbyDiffers | GroupFailed | NotReady | Unable) => {
+                        is_pair && node != *by
+                    }
+                    _ => false,
+                }
+        })
+    });
     all
 }

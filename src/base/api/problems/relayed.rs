@@ -1,5 +1,6 @@
 //! The problems that only a peer can see. Its web companion passes them to ours, and that to the
 //! engine, so that `latido status` lists them as the page does.
+use super::merge::{ClusterProblem, only_causes};
 use super::{NodeProblem, ProblemRow, ProblemScope, of_node};
 use crate::report::Report;
 use crate::{ControlRequest, Order};
@@ -22,7 +23,8 @@ pub fn relay(node: &str, status: Option<&Report>) -> ControlRequest {
 /// names its node.
 pub fn with_relayed(report: &Report) -> Vec<NodeProblem> {
     let own = Vec::from_iter(of_node(report).into_iter().filter(NodeProblem::is_listed));
-    let mut all = own.clone();
+    let of = |by, problem| ClusterProblem { by, shared: false, problem };
+    let mut all = Vec::from_iter(own.iter().map(|it| of(&report.node, it.clone())));
     for peer in report.nodes.iter().filter(|it| it.is_heard() && !report.cut_off) {
         for mut problem in peer.problem_rows.iter().map(|row| row.problem(&report.messages)) {
             if own.iter().any(|it| it.message == problem.message) {
@@ -32,9 +34,9 @@ pub fn with_relayed(report: &Report) -> Vec<NodeProblem> {
                 problem.message =
                     msg!(status_peer_problem, node = peer.name, text = problem.message);
             }
-            all.push(problem);
+            all.push(of(&peer.name, problem));
         }
     }
-    all.sort_by_key(|problem| problem.kind);
-    all
+    all.sort_by_key(|it| it.problem.kind);
+    only_causes(all, report.nodes.len() == 2).into_iter().map(|it| it.problem).collect()
 }

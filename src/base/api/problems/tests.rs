@@ -94,6 +94,29 @@ fn a_node_that_runs_is_not_called_dead() {
 }
 
 #[test]
+fn a_failed_drill_is_one_problem() {
+    use ProblemKind::{DrillFailed, GroupFailed, NoStandby};
+    let all = [
+        ("alfa", NoStandby, "web"),
+        ("alfa", NoStandby, "mail"),
+        ("alfa", DrillFailed, "web/beta"),
+        ("alfa", GroupFailed, "web"),
+        ("beta", GroupFailed, "web"),
+    ];
+    let left = |is_pair| {
+        let all = all.map(|(by, kind, subject)| ClusterProblem {
+            by,
+            shared: false,
+            problem: kind.about(subject, "text".into()),
+        });
+        let left = super::merge::only_causes(all.into(), is_pair).into_iter();
+        Vec::from_iter(left.map(|it| (it.by, it.problem.kind)))
+    };
+    let expected = [("alfa", NoStandby), ("alfa", DrillFailed), ("alfa", GroupFailed)];
+    assert_eq!((left(true), left(false).len()), (expected.into(), 4));
+}
+
+#[test]
 fn the_generated_problem_codes_are_current() {
     let mut kinds = Vec::from_iter(ProblemKind::ALL.iter().map(|kind| kind.policy()));
     kinds.sort_by_key(|policy| policy.code);

@@ -10,6 +10,7 @@ use latido_api::balance::BalanceReport;
 use latido_api::health::HealthState;
 use latido_api::history::{self, Record};
 use latido_api::report::{GroupReport, Report};
+use latido_core::io::NodeState;
 use latido_messages::Message;
 
 /// Seconds for the peers to learn that this node is about to send a notification.
@@ -145,7 +146,8 @@ impl Notifier {
         }));
         let is_unheard = |peer: &&PeerNews| {
             let node = status.and_then(|it| it.nodes.iter().find(|node| node.name == peer.name));
-            let silence = node.filter(|it| !it.is_heard()).and_then(|it| it.silence_ms);
+            let silence =
+                node.filter(|it| it.state == NodeState::Dead).and_then(|it| it.silence_ms);
             let answered = peer.status.map(|_| peer.ago + peer.status_age);
             let after = silence.zip(answered).map(|(ms, ago)| ms as f64 / 1e3 - ago);
             peer.is_reachable && after > Some(OUTLIVES)

@@ -34,7 +34,8 @@ impl Phone {
             let body: Value = serde_json::from_str(&request.body).expect("JSON");
             let [title, text] = ["title", "text"].map(|key| body[key].as_str().expect(key));
             let (from, to) = (request.at - LAG, request.at + LAG);
-            for node in ["web runs on ", "web is back on "].map(|it| word_after(title, it)) {
+            let claims = ["web runs on ", "web is back on ", "web has returned to "];
+            for node in claims.map(|it| word_after(title, it)) {
                 let served = site.servers_between(from, to);
                 let is_true = node.is_none_or(|node| served.iter().any(|it| it == node));
                 assert!(is_true, "{day} {title:?}, but the client got answers from {served:?}");

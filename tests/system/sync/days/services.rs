@@ -161,7 +161,8 @@ impl Day {
         self.story.push(format!("{titles:?}"));
         // The node may return with files that its peer lacks, and therefore get the group back.
         let of_node = |alert: &&Alert| {
-            let is_return = alert.title.ends_with("is back") || alert.title.contains("newer files");
+            let is_return = alert.title.ends_with("is back")
+                || ["newer files", "has returned to"].iter().any(|it| alert.title.contains(it));
             mishap == Mishap::PowerCut && is_return
         };
         let news: Vec<&Alert> = news.iter().filter(|alert| !of_node(alert)).collect();
