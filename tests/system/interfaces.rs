@@ -1,5 +1,4 @@
-//! The CPU time of each interface, at a usual size and at ten times that:
-//! `benches/figures interfaces`.
+//! The CPU time of each interface, at a usual size and at ten times that.
 use crate::web::scene::{curl, pair, until};
 use crate::world::{Config, NODES, Scene, daemon_program};
 use std::path::Path;

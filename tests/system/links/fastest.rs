@@ -1,4 +1,4 @@
-//! The fastest settings of Latido and keepalived that hold under load: `benches/figures fastest`.
+//! The fastest settings of Latido and keepalived that hold under load.
 //!
 //! All candidates run at the same time, so the same stalls of the machine hit each. A candidate
 //! holds if its address never moves. The fastest of each kind then has its owner's power cut.
