@@ -140,6 +140,8 @@ impl Site {
     /// `file` in each node's /run/shared.
     pub(super) fn start_client(&self, program: &str, file: &str) -> Child {
         self.switch("ip link set lan address 52:54:00:09:00:09");
+        // Or the switch would answer ARP for the client on a port that is disconnected.
+        self.switch("echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore");
         self.switch("ip address add 192.168.0.9/24 dev lan");
         let mut command = self.on_switch("/usr/bin/python3");
         command.args(["-c", program]).stdin(Stdio::piped());
