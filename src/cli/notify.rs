@@ -119,7 +119,8 @@ fn acknowledge(place: &Path, subject: &str) -> Result<String, CommandError> {
     // Record the login user, even if they have since become root.
     let me = UnixStream::pair().ok().and_then(|(end, _other)| user::behind(&end));
     let me = me.unwrap_or_else(|| "root".to_owned());
-    watched::acknowledge(&Client::connect(place)?.web()?.place, subject, &me);
+    watched::acknowledge(&Client::connect(place)?.web()?.place, subject, &me)
+        .map_err(|why| CommandError::Failed(why.into()))?;
     let text = msg!(notify_acknowledged, by = me, subject);
     let (cause, by) = (Some(found.subject.clone()), Some(me));
     let event = Record { cause, by, ..Record::saying("acknowledged", "info", &text) };

@@ -306,26 +306,29 @@ pub fn at_socket<T>(place: &Path, work: &dyn Fn(&Path) -> io::Result<T>) -> io::
 /// # Errors
 /// The companion does not respond or rejects a command; the remaining commands are not sent.
 pub fn ask_watcher(place: &Path, commands: &[String]) -> Result<String, Message> {
-    let lost = |error: io::Error| msg!(watch_no_answer, error);
-    let stream = at_socket(place, &|path| UnixStream::connect(path)).map_err(lost)?;
-    stream.set_read_timeout(Some(TIMEOUT)).map_err(lost)?;
+    exchange(place, commands).map_err(|error| msg!(watch_no_answer, error))?.map_err(Message::from)
+}
+
+/// The data of the last reply, or the reason why a command was rejected.
+fn exchange(place: &Path, commands: &[String]) -> io::Result<Result<String, String>> {
+    let stream = at_socket(place, &|path| UnixStream::connect(path))?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
     let mut lines = BufReader::new((&stream).take(ANSWER_MAX)).lines();
     let mut data = String::new();
     for command in commands {
         let command = command.replace(['\n', '\r'], " ");
-        (&stream).write_all(format!("{command}\n").as_bytes()).map_err(lost)?;
+        (&stream).write_all(format!("{command}\n").as_bytes())?;
         data.clear();
         loop {
-            let line = lines.next().unwrap_or_else(|| Err(io::ErrorKind::UnexpectedEof.into()));
-            let line = line.map_err(lost)?;
+            let line = lines.next().unwrap_or_else(|| Err(io::ErrorKind::UnexpectedEof.into()))?;
             match line.split_once(' ') {
                 Some(("220", _)) => break,
-                Some(("520" | "530", why)) => return Err((data + why).into()),
+                Some(("520" | "530", why)) => return Ok(Err(data + why)),
                 _ => data.push_str(&(line + "\n")),
             }
         }
     }
-    Ok(data)
+    Ok(Ok(data))
 }
 
 /// [`ask_watcher`] with English errors, for the command line.
@@ -338,12 +341,16 @@ pub fn ask(place: &Path, commands: &[String]) -> Result<String, String> {
 
 /// Acknowledges the failure of a watched service, if the incident `subject` is one and it still
 /// fails. `beside` is as in [`place`].
-pub fn acknowledge(beside: &Path, subject: &str, user: &str) {
-    if let Some((watch, service)) = subject.strip_prefix("watch:").and_then(|it| it.split_once('/'))
-    {
-        let commands = [format!("login {}", escape(user)), format!("ack {watch} {service}")];
-        let _ = ask_watcher(&place(beside), &commands);
-    }
+///
+/// # Errors
+/// The companion does not respond, and would go on alerting.
+pub fn acknowledge(beside: &Path, subject: &str, user: &str) -> Result<(), Message> {
+    let Some((watch, service)) = subject.strip_prefix("watch:").and_then(|it| it.split_once('/'))
+    else {
+        return Ok(());
+    };
+    let commands = [format!("login {}", escape(user)), format!("ack {watch} {service}")];
+    exchange(&place(beside), &commands).map(drop).map_err(|error| msg!(watch_no_answer, error))
 }
 
 /// Escapes any text as one word of mon's protocol: an unprintable byte becomes a backslash and two

@@ -78,7 +78,9 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
     let mut found = args.whose.open()?;
     // The last one is the web companion's, which has seen the records of all nodes.
     let places = found.places.iter().flat_map(|it| [it.clone(), companion_place(it)]);
-    let mut archives = Vec::from_iter(places.filter_map(|it| OutageArchive::file(&it).load()));
+    let archives = places.filter_map(|it| OutageArchive::read(&it).transpose());
+    let archives = archives.map(|it| it.inspect_err(|why| eprintln!("warning: {why}")));
+    let mut archives = Vec::from_iter(archives.flatten());
     archives.extend(archives.is_empty().then(OutageArchive::default));
     found
         .read_until(|read| archives.iter().all(|it| read.complete_since + OVERLAP < it.until()))?;

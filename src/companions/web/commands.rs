@@ -47,7 +47,7 @@ pub(super) async fn execute(
         let (place, names) =
             (web.settings.place.clone(), [&action.subject, user].map(String::from));
         let silence = move || watched::acknowledge(&place, &names[0], &names[1]);
-        let _ = tokio::task::spawn_blocking(silence).await;
+        tokio::task::spawn_blocking(silence).await.map_err(|it| Message::from(it.to_string()))??;
     }
     if ![Order::Takeover, Order::Standby, Order::Failback, Order::RestartResource]
         .contains(&request.command)

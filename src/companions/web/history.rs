@@ -16,6 +16,8 @@ const EVENTS: usize = 28;
 const CACHE_TTL: f64 = 20.0;
 /// The pause between an event and an update of the archive, in which the peers' records arrive.
 const ARCHIVE_DELAY: Duration = Duration::from_secs(1);
+/// The pause after an update that has failed.
+const ARCHIVE_RETRY: Duration = Duration::from_secs(10);
 
 /// Recent events, and the availability of the groups.
 #[derive(Debug, Default)]
@@ -108,22 +110,22 @@ pub(super) async fn keep_archive(web: Arc<WebState>) {
     let mut events = web.events();
     loop {
         let mark = web.last_known().into_iter().fold(0, u64::wrapping_add);
-        if web.has_history() && OutageArchive::is_due(lock(&web.archive).mark(), mark) {
+        let has_failed = || lock(&web.archive_problem).is_some();
+        let is_due = has_failed() || OutageArchive::is_due(lock(&web.archive).mark(), mark);
+        if web.has_history() && is_due {
             let web = web.clone();
             let _ = tokio::task::spawn_blocking(move || update_archive(&web, mark)).await;
         }
-        let _ = events.recv().await;
+        match has_failed() {
+            true => tokio::time::sleep(ARCHIVE_RETRY).await,
+            false => _ = events.recv().await,
+        }
         tokio::time::sleep(ARCHIVE_DELAY).await;
         events = events.resubscribe();
     }
 }
 
 fn update_archive(web: &WebState, mark: u64) {
-    let mut archive = OutageArchive::clone(&lock(&web.archive));
-    archive.update(&web.history(), mark, now());
-    let (archive, file) = (Arc::new(archive), OutageArchive::file(&web.settings.place));
-    *lock(&web.archive) = archive.clone();
-    if let Err(error) = file.write(&archive) {
-        println!("cannot save the outages in {}: {error}", file.path().display());
-    }
+    let updated = OutageArchive::update_in(&web.settings.place, &web.history(), mark, now());
+    *lock(&web.archive_problem) = updated.map(|it| *lock(&web.archive) = it.into()).err();
 }

@@ -86,6 +86,8 @@ pub(super) struct WebState {
     counts: Mutex<EventCounts>,
     pub(super) stats_cache: StatsCache,
     pub(super) archive: Mutex<Arc<OutageArchive>>,
+    /// Why the archive cannot be read or written.
+    pub(super) archive_problem: Mutex<Option<Message>>,
 }
 
 /// Counters of this node's events since the companion started.
@@ -131,13 +133,13 @@ impl WebState {
         let (notifier, authenticator) = (SharedNotifier::new(&settings), Authenticator::default());
         let names = DdnsState::new(&settings);
         let users = Mutex::new((settings.users.clone().into(), Instant::now()));
+        let archive = OutageArchive::read(&settings.place);
         WebState {
             keys: Mutex::new(settings.keys.clone()),
             pem: Mutex::new(PemFiles::of(&settings)),
             logouts: Logouts::load(&settings.place),
-            archive: Mutex::new(
-                OutageArchive::file(&settings.place).load().unwrap_or_default().into(),
-            ),
+            archive: Mutex::new(archive.clone().ok().flatten().unwrap_or_default().into()),
+            archive_problem: Mutex::new(archive.err()),
             settings,
             engine,
             status: Mutex::default(),
@@ -335,7 +337,7 @@ impl WebState {
     /// The companion's own problems, with their remedies.
     pub(super) fn problems(&self) -> Vec<Message> {
         let configured = self.settings.problems.iter().map(|it| self.settings.messages.get(it));
-        let mut all = Vec::from_iter(configured);
+        let mut all = Vec::from_iter(configured.chain(lock(&self.archive_problem).clone()));
         let others = lock(&self.others);
         all.extend(others.iter().filter(|(_, other)| !other.is_reachable()).filter_map(
             |(name, other)| {

@@ -1,7 +1,7 @@
 //! A file server set up according to the manual, and clients that write while it moves.
-use super::drbd::join_new_disks;
 use super::pair::{LONG, Pair};
 use super::site::{Kit, Site, THIRD};
+use super::volumes::scene::{pair, set_resources, until_state, without_witness};
 use latido_testing::{repository, wait_for};
 use std::time::{Duration, Instant};
 
@@ -68,23 +68,16 @@ impl Recipe {
     /// Sets up the site as `page` describes. `paths` lists the files whose contents are on the
     /// page.
     pub(super) fn follow(page: &Page, paths: &[&str]) -> Recipe {
-        let resource = drbd_conf();
-        let mut files = vec![("/etc/drbd.conf", &*resource), ("/writer.pl", WRITER)];
+        let mut files = vec![("/writer.pl", WRITER)];
         files.extend(paths.iter().map(|path| (*path, page.block(&format!("`{path}`:")))));
-        let site = Site::new(&Kit {
-            config: &format!("{SETTINGS}{}", page.block("## The group")),
-            files: &files,
-            script: "modprobe drbd\n",
-            disk: 64 << 20,
-            systemd: true,
-            third: true,
-            ..Kit::default()
-        });
+        let script = "for state in nfs samba; do
+            cp -a /var/lib/$state /card/; mount --bind /card/$state /var/lib/$state; done";
+        let kit = Kit { files: &files, script, systemd: true, third: true, ..without_witness() };
+        let site = pair(&kit);
         site.both(&page.commands("Disable these services at boot"));
-        join_new_disks(&site);
-        site.does(0, &page.commands("## Once, on one node"));
-        site.both("up");
-        site.logged(0, 0, RUNS);
+        set_resources(&site, &page.block("## The group").replace("4GiB", "96MiB"));
+        println!("{}", site.does(0, &page.commands("Create the volume")));
+        until_state(&site, 1, "in-sync");
         let checked = site.does(1, "latido check");
         assert!(checked.contains("0 errors and 0 warnings"), "the standby: {checked}");
         Recipe { site, writers: Vec::new() }

@@ -8,6 +8,7 @@ use super::coverage::{GAP_MIN, HistoryCoverage};
 use super::periods::began;
 use super::{Availability, DayTally, HEALTH_EVENT, Outage, Record, Span, TallyKind, outages};
 use latido_config::{Durability, StateFile};
+use latido_messages::{Message, msg};
 use latido_platform::calendar::midnight;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,9 +53,34 @@ pub struct RecordedHistory<'a> {
 }
 
 impl OutageArchive {
-    /// The archive's file in a directory.
-    pub fn file(directory: &Path) -> StateFile<OutageArchive> {
+    fn file(directory: &Path) -> StateFile<OutageArchive> {
         StateFile::json(directory.join("outages"), 0o640, Durability::PowerCut).at_most(64 << 20)
+    }
+
+    /// Reads the archive of a directory, if it has one.
+    ///
+    /// # Errors
+    /// The file is damaged or cannot be read.
+    pub fn read(directory: &Path) -> Result<Option<OutageArchive>, Message> {
+        let file = OutageArchive::file(directory);
+        file.read().map_err(|error| msg!(outages_unreadable, path = file.path().display(), error))
+    }
+
+    /// [Updates](Self::update) the archive of a directory, and returns it.
+    ///
+    /// # Errors
+    /// The file cannot be read or written. It then stays as it is.
+    pub fn update_in(
+        directory: &Path,
+        records: &[Record],
+        mark: u64,
+        now: f64,
+    ) -> Result<OutageArchive, Message> {
+        let mut archive = OutageArchive::read(directory)?.unwrap_or_default();
+        archive.update(records, mark, now);
+        let written = OutageArchive::file(directory).write(&archive);
+        written.map_err(|error| msg!(history_unwritable, place = directory.display(), error))?;
+        Ok(archive)
     }
 
     /// The time of the last update; 0 if there was none.

@@ -26,6 +26,8 @@ const GROUP_DELAY: Duration = Duration::from_millis(200);
 const OTHER_DELAY: Duration = Duration::from_secs(10);
 /// The time between a failed write and the next attempt.
 const RETRY: Duration = Duration::from_secs(10);
+/// Exists while records cannot be written, for the next start. It is empty, to fit on a full disk.
+const UNWRITTEN: &str = "unwritten";
 
 /// The running daemon's handle to this node's event history.
 #[derive(Clone)]
@@ -106,7 +108,11 @@ impl Journal {
             written: Condvar::new(),
             wake: Wake::new()?,
         };
-        Ok(Journal(Arc::new(shared)))
+        let journal = Journal(Arc::new(shared));
+        if place.join(UNWRITTEN).exists() {
+            journal.note_loss();
+        }
+        Ok(journal)
     }
 
     /// Records an event and returns its number, without waiting for the disk.
@@ -229,12 +235,15 @@ struct JournalWriter {
     retry_at: Option<Instant>,
     /// The number of the last record at the archive's last update, once that has been read.
     archived: Option<u64>,
+    /// The last record that was written, while the archive cannot be updated up to it.
+    unarchived: Option<Record>,
 }
 
 impl JournalWriter {
     fn new(journal: Journal, clock: Option<ClockSteps>, on_error: WriteErrorFn) -> JournalWriter {
         let rings = rings(journal.place());
-        JournalWriter { rings, journal, clock, on_error, retry_at: None, archived: None }
+        let (retry_at, archived, unarchived) = (None, None, None);
+        JournalWriter { rings, journal, clock, on_error, retry_at, archived, unarchived }
     }
 
     fn start(self) -> io::Result<Journal> {
@@ -263,14 +272,15 @@ impl JournalWriter {
         }
     }
 
-    /// The time until the queue must be written; `None` if it is empty.
+    /// The time until the next write; `None` if there is nothing to write.
     fn due(&self) -> Option<Duration> {
         let table = self.journal.0.lock();
-        let first = table.waiting.first()?;
+        let retry = self.retry_at.map(|at| at.saturating_duration_since(Instant::now()));
+        let Some(first) = table.waiting.first() else { return retry };
         let urgent = table.waiting.iter().find(|record| record.is_of_group());
-        let (since, delay) = match (self.retry_at, urgent) {
+        let (since, delay) = match (retry.filter(|_| self.unarchived.is_none()), urgent) {
             _ if table.ending => return Some(Duration::ZERO),
-            (Some(at), _) => return Some(at.saturating_duration_since(Instant::now())),
+            (Some(left), _) => return Some(left),
             (None, Some(urgent)) => (urgent, GROUP_DELAY),
             (None, None) => (first, OTHER_DELAY),
         };
@@ -291,35 +301,43 @@ impl JournalWriter {
             }
             Ok(())
         });
-        let problem = written.err().map(|error| {
-            let place = self.journal.place().display();
-            msg!(history_unwritable, place, error)
-        });
+        let marker = self.journal.place().join(UNWRITTEN);
+        let _ = match written {
+            Ok(()) => std::fs::remove_file(marker),
+            Err(_) => std::fs::write(marker, ""),
+        };
         let mut table = self.journal.0.lock();
-        if problem.is_none() || waiting.len() == WAITING_MAX || table.ending {
+        if written.is_ok() || waiting.len() == WAITING_MAX || table.ending {
             table.waiting.drain(..waiting.len());
         }
-        let changed = self.retry_at.is_some() != problem.is_some();
-        self.retry_at = problem.is_some().then(|| Instant::now() + RETRY);
         let is_ending = table.ending;
         drop(table);
         self.journal.0.written.notify_all();
-        if changed {
+        let last = waiting.last().cloned().or(self.unarchived.take());
+        let problem = match (written, last.filter(|it| it.time > 0.0 && !is_ending)) {
+            (Err(error), _) => {
+                Some(msg!(history_unwritable, place = self.journal.place().display(), error))
+            }
+            (Ok(()), Some(last)) => {
+                self.archive(&last).inspect_err(|_| self.unarchived = Some(last)).err()
+            }
+            (Ok(()), None) => None,
+        };
+        if self.retry_at.is_some() != problem.is_some() {
             (self.on_error)(problem.as_ref());
         }
-        if let Some(last) =
-            waiting.last().filter(|it| it.time > 0.0 && problem.is_none() && !is_ending)
-        {
-            self.archive(last);
-        }
+        self.retry_at = problem.is_some().then(|| Instant::now() + RETRY);
     }
 
     /// Updates the archive up to the `last` record that was written, if that is due.
-    fn archive(&mut self, last: &Record) {
-        let file = OutageArchive::file(self.journal.place());
-        let mark = *self.archived.get_or_insert_with(|| file.load().unwrap_or_default().mark());
+    fn archive(&mut self, last: &Record) -> Result<(), Message> {
+        let place = self.journal.place();
+        let mark = match self.archived {
+            Some(mark) => mark,
+            None => *self.archived.insert(OutageArchive::read(place)?.unwrap_or_default().mark()),
+        };
         if !OutageArchive::is_due(mark, last.number) {
-            return;
+            return Ok(());
         }
         let mut records = Vec::new();
         // Their texts would double the memory, which is locked.
@@ -328,11 +346,9 @@ impl JournalWriter {
             records.extend(counts.then(|| Record { text: String::new(), message: None, ..record }));
         };
         self.rings.iter().for_each(|ring| ring.each(&mut keep));
-        let mut archive = file.load().unwrap_or_default();
-        archive.update(&in_order(records), last.number, last.time);
-        if file.write(&archive).is_ok() {
-            self.archived = Some(last.number);
-        }
+        OutageArchive::update_in(place, &in_order(records), last.number, last.time)?;
+        self.archived = Some(last.number);
+        Ok(())
     }
 }
 
@@ -422,5 +438,51 @@ mod tests {
         std::fs::remove_file(&obstacle).expect("removed");
         writer.write();
         assert_eq!((crate::history::read(&place).len(), writer.due()), (1, None));
+    }
+
+    #[test]
+    fn an_unreadable_archive_is_kept_and_reported_until_it_is_repaired() {
+        let temp = TempDir::new();
+        let (place, file) = (temp.path("history"), temp.path("history/outages"));
+        std::fs::create_dir(&place).expect("made");
+        std::fs::write(&file, "{\"until").expect("written");
+        let (sender, errors) = std::sync::mpsc::channel();
+        let on_error = move |why: Option<&Message>| sender.send(why.cloned()).expect("heard");
+        let journal = Journal::load(&place, "pi").expect("loads");
+        (0..300).for_each(|_| _ = journal.add(Record::new("command", "info", "text")));
+        let mut writer = JournalWriter::new(journal, None, Box::new(on_error));
+        writer.write();
+        let why = errors.try_recv().expect("reported").expect("a problem");
+        assert!(why.as_str().contains("history/outages"), "{why}");
+        assert_eq!(std::fs::read_to_string(&file).expect("kept"), "{\"until");
+        assert!(writer.due().is_some(), "it is tried again without a new event");
+
+        std::fs::remove_file(&file).expect("removed");
+        writer.write();
+        assert_eq!((errors.try_recv(), writer.due()), (Ok(None), None));
+        assert_eq!(OutageArchive::read(&place).expect("read").expect("written").mark(), 300);
+    }
+
+    #[test]
+    fn records_that_were_never_written_are_a_known_loss_after_a_restart() {
+        let temp = TempDir::new();
+        let (place, full) = (temp.path("history"), temp.path("full"));
+        let writer = || {
+            JournalWriter::new(Journal::load(&place, "pi").expect("loads"), None, Box::new(|_| {}))
+        };
+        let add = |writer: &mut JournalWriter| {
+            writer.journal.add(Record::new("started", "notice", "text"));
+            writer.write();
+        };
+        let mut first = writer();
+        add(&mut first);
+        // The rings cannot be written, as on a full disk.
+        first.rings = rings(&full);
+        add(&mut first);
+        add(&mut writer());
+        add(&mut writer());
+        let all = crate::history::read(&place);
+        let has_lost = all.windows(2).map(|two| two[1].follows > Some(two[0].number));
+        assert_eq!(Vec::from_iter(has_lost), [true, false]);
     }
 }

@@ -11,6 +11,8 @@ state-file-damaged = it is corrupt or from a newer version
 history-clock-set = this machine's clock was set
 history-unwritable = cannot write the history to { $place }: { $error }; free space or make it writable, or
     choose another --state-dir
+outages-unreadable = cannot read the past outages in { $path }: { $error }; restore that file from a backup, or
+    remove it to go on without them
 daemon-started = latido { $version } has started
 voters-unsaved = cannot save the list of voters in { $path }: { $error }; after the next start this node
     claims no groups until it has heard from every node: free space or make it writable, or choose another

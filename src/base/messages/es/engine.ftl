@@ -11,6 +11,8 @@ state-file-damaged = está dañado, o es de una versión posterior
 history-clock-set = se ha puesto en hora el reloj de esta máquina
 history-unwritable = el historial no se puede escribir en { $place }: { $error }; libere espacio o permita
     escribir ahí, o elija otro directorio con --state-dir
+outages-unreadable = no se pueden leer las caídas anteriores en { $path }: { $error }; restaure ese archivo de
+    una copia de seguridad, o bórrelo para seguir sin ellas
 daemon-started = latido { $version } ha arrancado
 voters-unsaved = no se puede guardar la lista de votantes en { $path }: { $error }; después del próximo
     arranque este nodo no reclama grupos hasta contactar con todos los nodos: libere espacio o permita

@@ -7,5 +7,5 @@ mod no_witness;
 mod paths;
 mod recipes;
 mod resync;
-mod scene;
+pub(super) mod scene;
 mod small_site;

@@ -16,7 +16,7 @@ pub(super) const CREATE: &str = "latido volume create --yes";
 pub(super) const WRITER: &str = "{ run = [\"/usr/bin/python3\", \"/commits.py\"] }";
 
 /// Starts a pair. `kit.config` has the rule: [`MAJORITY`], which gets its witness, or [`SETTINGS`].
-pub(super) fn pair(kit: &Kit<'_>) -> Site {
+pub(in crate::storage) fn pair(kit: &Kit<'_>) -> Site {
     let dir = TempDir::new();
     let mut keygen = Command::new("ssh-keygen");
     keygen.args(["-q", "-t", "ed25519", "-N", "", "-f"]).arg(dir.path("id"));
@@ -41,7 +41,7 @@ pub(super) fn pair(kit: &Kit<'_>) -> Site {
     site
 }
 
-pub(super) fn without_witness() -> Kit<'static> {
+pub(in crate::storage) fn without_witness() -> Kit<'static> {
     Kit { config: SETTINGS, ..Kit::default() }
 }
 
@@ -50,7 +50,7 @@ pub(super) fn with_witness() -> Kit<'static> {
 }
 
 /// Replaces the group's resources in alpha's file.
-pub(super) fn set_resources(site: &Site, text: &str) {
+pub(in crate::storage) fn set_resources(site: &Site, text: &str) {
     let (file, text) = ("/etc/latido/latido.toml", quoted(text));
     site.does(0, &format!("sed -i '/^resources = /,$d' {file} && echo {text} >>{file} && sync"));
 }
@@ -76,7 +76,7 @@ pub(super) fn database(kit: &Kit<'_>, storage: &str) -> Database {
 }
 
 /// Waits for a state of the first volume, and returns its report.
-pub(super) fn until_state(site: &Site, node: usize, state: &str) -> Value {
+pub(in crate::storage) fn until_state(site: &Site, node: usize, state: &str) -> Value {
     let volume = |status: &Value| status["groups"][0]["health"]["volumes"][0].clone();
     volume(&site.until(node, state, &|status| volume(status)["state"] == state))
 }
