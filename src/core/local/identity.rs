@@ -1,7 +1,7 @@
 //! This node's incarnation, and its renewal after another machine has used the same name.
 //!
 //! Peers ignore an incarnation once a newer one has replaced it. So of two machines with one name,
-//! they hear only the one that was started last. When that one is gone, the other needs a new
+//! they hear only one. When that one is gone, a replaced one needs a new
 //! incarnation to be heard again.
 use crate::context::Context;
 use crate::effects::Effects;

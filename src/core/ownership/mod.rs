@@ -340,7 +340,7 @@ impl OwnershipRules<'_> {
     }
 
     fn claim_reason(&self, id: GroupId) -> Reason {
-        match self.groups.get(id).last_owner() {
+        match self.groups.get(id).last_owner().filter(|owner| *owner != self.cx().config.me) {
             None => Reason::Free,
             Some(owner) if self.cx().peers.get(owner).reported_state() == NodeState::Dead => {
                 Reason::OwnerDead(owner)

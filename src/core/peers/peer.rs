@@ -108,8 +108,11 @@ pub(crate) struct Peer {
     pub(super) replaced: Deque<Replaced, REPLACED_MAX>,
     /// When the peer's current incarnation was verified.
     renewed_at: Option<Instant>,
-    /// When a replaced incarnation last sent a timely frame.
+    /// When a second machine of its name last sent a timely frame.
     pub(super) twin_at: Option<Instant>,
+    /// The last incarnation that had to wait for the known one to fall silent, and the first frame
+    /// of ours that it echoed.
+    latecomer: Option<(Incarnation, u64)>,
     /// Set if it last echoed another incarnation under our name.
     pub(super) namesake: Option<Namesake>,
     /// The number of its active key. A change needs two consecutive frames, because a single one
@@ -129,6 +132,7 @@ pub(super) struct FreshnessCheck {
     pub(super) me: NodeId,
     pub(super) now: Instant,
     pub(super) dead: Duration,
+    pub(super) interval: Duration,
     pub(super) incarnation: Incarnation,
     /// The newest sequence number that we sent.
     pub(super) sent: u64,
@@ -235,6 +239,10 @@ impl Peer {
                 check.now.since(Instant::from_micros(echo.sequence)) <= check.dead
             });
         if !known {
+            let echoed = echo.filter(|_| fresh).map(|echo| echo.sequence);
+            if let Some(refusal) = self.keep_name(check, header, body, echoed) {
+                return refusal;
+            }
             return match echo {
                 Some(echo) if fresh && echo.sequence > self.echoed => {
                     self.replace(header.incarnation, check.now);
@@ -270,6 +278,33 @@ impl Peer {
         self.left |= body.flags.goodbye();
         self.body.clone_from(body);
         Freshness::Deaf
+    }
+
+    /// Rule 7 under `assume-dead`: refuses an unknown incarnation while the known one still runs.
+    /// That may own a group, and nothing would stop it once it is ignored. The latecomer is not
+    /// echoed, so it sees that its name is taken. `echoed` is the fresh echo in its frame.
+    fn keep_name(
+        &mut self,
+        check: &FreshnessCheck,
+        header: &Header,
+        body: &Body,
+        echoed: Option<u64>,
+    ) -> Option<Freshness> {
+        let FreshnessCheck { now, dead, .. } = *check;
+        if !check.listens || body.predecessor == self.incarnation || !self.alive(now, dead) {
+            return None;
+        }
+        let first = self.latecomer.filter(|it| it.0 == header.incarnation).map(|it| it.1);
+        // The known one has answered a later frame, so this is not the same machine after a boot.
+        if first.is_some_and(|first| self.echoed > first) {
+            self.twin_at = echoed.map(|_| now).or(self.twin_at);
+            return Some(Freshness::Twin);
+        } else if now.since(self.heard_at) > check.interval.times(2) {
+            return None;
+        } else if let Some(echoed) = echoed.filter(|_| first.is_none()) {
+            self.latecomer = Some((header.incarnation, echoed));
+        }
+        Some(Freshness::Stale)
     }
 
     /// Notes a frame of an unproven incarnation. It is the *heir* of the known one if that is still
@@ -402,7 +437,7 @@ impl Peer {
             let _ = self.replaced.push_back(old);
         }
         // The links' measurements stay: a restart is no link failure.
-        self.candidates = [None; 2];
+        (self.candidates, self.latecomer) = ([None; 2], None);
         self.unproven = UnprovenSenders::default();
     }
 
@@ -590,6 +625,7 @@ impl Peer {
             replaced,
             renewed_at,
             twin_at,
+            latecomer,
             namesake,
             unanswered,
             board: _,
@@ -597,7 +633,7 @@ impl Peer {
         (incarnation, sequence, beat, left, reported, heard_at, fresh_at, timely_at, echoed)
             .hash(hasher);
         (hears_us_on, candidates, turn, unproven, unanswered).hash(hasher);
-        (renewed_at, twin_at, namesake).hash(hasher);
+        (renewed_at, twin_at, latecomer, namesake).hash(hasher);
         identify_body(body, hasher);
         replaced.iter().for_each(|old| old.hash(hasher));
         for link in links.iter() {

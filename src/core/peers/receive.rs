@@ -127,7 +127,8 @@ impl PeerTable {
         let knows_us = echoes().next().is_some_and(|heard| heard.incarnation == incarnation);
         let (dead, listens) =
             (self.presence(cx).dead(header.node), cx.config.rule.presumes_death());
-        let check = FreshnessCheck { me, now: cx.now, dead, incarnation, sent, listens };
+        let (now, interval) = (cx.now, cx.config.interval);
+        let check = FreshnessCheck { me, now, dead, interval, incarnation, sent, listens };
 
         let peer = &mut self.peers[header.node.index()];
         let (before, key, silence) = (peer.incarnation(), peer.key(), peer.silence(cx.now));

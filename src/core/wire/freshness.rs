@@ -14,7 +14,7 @@ pub(crate) enum Freshness {
     Unproven,
     /// From an incarnation that has been replaced.
     Replaced,
-    /// From a replaced incarnation, but sent just now: two machines have this name.
+    /// From a replaced or refused incarnation, but sent just now: two machines have this name.
     Twin,
     /// New, but echoes another incarnation that uses our name.
     HearsNamesake,

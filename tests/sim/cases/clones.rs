@@ -1,7 +1,7 @@
 //! Cloned machines and paused clocks, both of which violate the protocol's assumptions.
 use crate::scene::*;
 use latido_core::Rule;
-use latido_core::io::{Event, StopReason};
+use latido_core::io::{Command, Event, NodeState, StopReason};
 use latido_sim::{Fault, Setup, World};
 
 fn three() -> Setup {
@@ -116,4 +116,33 @@ fn a_node_rejoins_after_its_clone_has_gone() {
         assert!(event_time(&world, other, gone, back).is_some(), "{}", world.story());
     }
     assert_eq!(world.serving(0).len(), 1, "{}", world.story());
+}
+
+#[test]
+fn a_replaced_node_that_boots_again_takes_nothing_from_a_pair() {
+    for (owner, seed) in (0..40).map(|seed| (seed as usize % 2, seed)) {
+        let setup = Setup { seed, clones: 1, drift: vec![0; 3], ..Setup::default() };
+        let mut world = pair(Setup { rule: Rule::AssumeDead, ..setup });
+        if owner == 1 {
+            assert_eq!(ask(&mut world, 0, Command::HandOver(groups(&[0]))), Ok(()));
+        }
+        run(&mut world, SECOND + seed * 1_711);
+        let at = world.now;
+        world.apply(Fault::PowerOn(2));
+        for _ in 0..300 {
+            run(&mut world, 100 * MS);
+            assert_eq!(world.serving(0), [owner], "seed {seed}\n{}", world.story());
+        }
+        assert!(event_time(&world, 1, at, |event| *event == Event::Twins(node(0))).is_some());
+        assert_eq!(world.moves, 1 + owner as u64, "seed {seed}\n{}", world.story());
+
+        // Whichever of the two is switched off, the pair goes on with the other.
+        let gone = [0, 2][seed as usize / 2 % 2];
+        world.apply(Fault::PowerOff(gone));
+        run(&mut world, 30 * SECOND);
+        assert_eq!(world.serving(0).len(), 1, "seed {seed}\n{}", world.story());
+        let states = [2 - gone, 1]
+            .map(|it| world.status(it).expect("it runs").nodes[usize::from(it != 1)].state);
+        assert_eq!(states, [NodeState::Alive; 2], "seed {seed}\n{}", world.story());
+    }
 }

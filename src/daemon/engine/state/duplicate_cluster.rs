@@ -76,7 +76,9 @@ pub(crate) fn refused(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> Optio
     // If several nodes are missing, it is not known which of them uses our name.
     let mut others = (0..facts.names.nodes.len()).filter_map(NodeId::new).filter(|it| *it != node);
     let is_node = node.index() < facts.names.nodes.len();
-    (is_node && now(status.namesake) && others.all(there)).then_some(Mismatch::Name)
+    // A node that hears another machine in our place is not that machine.
+    (is_node && !known.elsewhere && now(status.namesake) && others.all(there))
+        .then_some(Mismatch::Name)
 }
 
 fn lately(snapshot: &Snapshot) -> Option<Stranger> {
