@@ -62,7 +62,9 @@ pub(super) fn problems(report: &Report) -> Vec<Message> {
         return Vec::new();
     }
     let mut problems = not_direct_problems(report);
-    let down = report.links.iter().filter(|link| !link.up);
+    // A direct cable has no carrier while the machine at its other end is off.
+    let is_alone = report.nodes.iter().all(|node| node.me || node.state == NodeState::Dead);
+    let down = report.links.iter().filter(|link| !(link.up || link.direct && is_alone));
     let describe =
         |link: &LinkReport| msg!(link_down_here, link = link.name, why = why(link, report));
     problems.extend(down.map(describe));

@@ -141,6 +141,8 @@ pub struct ConfigReport {
     pub digest: String,
     /// Whether the configuration is in Heartbeat's format.
     pub heartbeat: bool,
+    /// Whether it has watches, also while their companion reports nothing.
+    pub watches: bool,
 }
 
 /// The state of one node.

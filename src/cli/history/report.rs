@@ -107,7 +107,12 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
         ReportRow { group, found: found.within(span), objective }
     });
     let groups: Vec<ReportRow> = groups.filter(|one| one.found.ratio().is_some()).collect();
-    let services: Vec<ReportRow> = found.places.iter().flat_map(|it| services(it, span)).collect();
+    let gaps = archives.last().map(|it| history.gaps(it)).unwrap_or_default();
+    let services = found.places.iter().flat_map(|it| services(it, span)).map(|row| {
+        let gaps = Vec::from_iter(gaps.iter().map(|it| it.within(row.found.known)));
+        ReportRow { found: row.found.not_knowing(gaps), ..row }
+    });
+    let services = Vec::from_iter(services);
     let language = Language::of_locale();
     Ok(match (args.html, args.csv, args.json) {
         (.., true) => render::json(&title, span, &groups, &services),

@@ -45,6 +45,7 @@ impl OutputMessages {
         let begins_a_line = |subject: &str| lines.iter().any(|line| line.starts_with(subject));
         let detail = Message::join(&lines, "; ");
         match lines.len() {
+            0 if output.trim().is_empty() => msg!(watch_no_reason),
             0 => summary,
             _ if begins_a_line(&summary) || summary.split(' ').all(begins_a_line) => detail,
             _ => msg!(watch_reason, summary, detail),

@@ -47,7 +47,9 @@ pub(super) async fn execute(
         let (place, names) =
             (web.settings.place.clone(), [&action.subject, user].map(String::from));
         let silence = move || watched::acknowledge(&place, &names[0], &names[1]);
-        tokio::task::spawn_blocking(silence).await.map_err(|it| Message::from(it.to_string()))??;
+        tokio::task::spawn_blocking(silence)
+            .await
+            .map_err(|it| Message::from(it.to_string()))??;
     }
     if ![Order::Takeover, Order::Standby, Order::Failback, Order::RestartResource]
         .contains(&request.command)

@@ -35,6 +35,8 @@ pub struct OutageArchive {
     /// The sum of the numbers of the nodes' last records at the last update.
     mark: u64,
     groups: BTreeMap<String, ArchivedGroup>,
+    /// When no node recorded, oldest first.
+    gaps: Vec<Span>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -119,7 +121,9 @@ impl OutageArchive {
             let bare = |it: &Record| Record { text: String::new(), message: None, ..it.clone() };
             (group.clone(), ArchivedGroup { past, serving: last.map(bare).collect() })
         });
-        *self = OutageArchive { until: now, settled, mark, groups: groups.collect() };
+        let mut gaps = history.gaps(self);
+        gaps.drain(..gaps.len().saturating_sub(DAYS_KEPT * LISTED_PER_DAY));
+        *self = OutageArchive { until: now, settled, mark, groups: groups.collect(), gaps };
     }
 
     /// The time from which the records count instead of the archive.
@@ -134,11 +138,29 @@ impl<'a> RecordedHistory<'a> {
         RecordedHistory { records, coverage: HistoryCoverage::of(records) }
     }
 
+    /// When no node recorded, continuing an archive. Nothing was watched then, or its results are
+    /// lost too.
+    pub fn gaps(&self, archive: &OutageArchive) -> Vec<Span> {
+        let cut = self.coverage.horizon.max(archive.settled);
+        let earlier = archive.gaps.iter().map(|it| it.within(Span { from: 0.0, to: cut }));
+        let later =
+            self.coverage.blind.iter().map(|it| it.within(Span { from: cut, to: f64::MAX }));
+        earlier.chain(later).filter(|it| it.seconds() >= GAP_MIN).collect()
+    }
+
     /// A group's availability up to the time `to`, continuing an archive.
     pub fn availability(&self, archive: &OutageArchive, group: &str, to: f64) -> Availability {
         let mut cut = archive.cut(self);
         let (known, outages) = outages(self.rotated(archive, group).chain(self.records), group, to);
-        let outages = Vec::from_iter(outages.into_iter().map(|named| named.outage));
+        let mut outages = Vec::from_iter(outages.into_iter().map(|named| named.outage));
+        // A manual stop and the start that ends it are one interruption.
+        outages.dedup_by(|next, last| {
+            let goes_on = last.planned && next.planned && next.span.from <= last.span.to;
+            if goes_on {
+                (last.span.to, last.lasts) = (next.span.to, next.lasts);
+            }
+            goes_on
+        });
         let about = self.records.iter().filter(|it| it.group.as_deref() == Some(group));
         let moves = about.filter(|it| it.time > 0.0).filter_map(DayTally::of_move).collect();
         let mut found = Availability { known, outages, tallies: moves, unknown: Vec::new() };
@@ -150,10 +172,7 @@ impl<'a> RecordedHistory<'a> {
         }
         let unknown = self.coverage.unknown(self.records, group, &found.outages);
         let recorded = Span { from: cut.max(found.known.from), to };
-        found.unknown.extend(unknown.iter().map(|it| it.within(recorded)));
-        found.unknown.retain(|it| it.seconds() > 0.0);
-        found.outages = found.outages.iter().flat_map(|it| it.without(&found.unknown)).collect();
-        found
+        found.not_knowing(unknown.iter().map(|it| it.within(recorded)))
     }
 
     /// A time within `both`, which the archive and the records cover, to change from one to the

@@ -118,6 +118,15 @@ impl Availability {
         }
     }
 
+    /// The same, if nothing is known of these further times.
+    #[must_use]
+    pub fn not_knowing(mut self, gaps: impl IntoIterator<Item = Span>) -> Availability {
+        self.unknown.extend(gaps);
+        self.unknown.retain(|it| it.seconds() > 0.0);
+        self.outages = self.outages.iter().flat_map(|it| it.without(&self.unknown)).collect();
+        self
+    }
+
     fn unlisted(&self, planned: bool) -> impl Iterator<Item = &DayTally> {
         let kind = if planned { TallyKind::Planned } else { TallyKind::Unplanned };
         self.tallies.iter().filter(move |it| it.kind == kind)

@@ -13,7 +13,7 @@ pub(super) struct HistoryCoverage {
     /// The number of each node's first record for the groups' ring.
     pub(super) first: BTreeMap<String, u64>,
     /// When no node recorded.
-    blind: Vec<Span>,
+    pub(super) blind: Vec<Span>,
     /// Between which of its records a node has lost some.
     lost: Vec<Span>,
 }

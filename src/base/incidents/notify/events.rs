@@ -102,7 +102,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
 fn watch(record: &Record, event: IncidentEvent) -> Vec<Effect> {
     let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
     match record.cause.as_deref() {
-        Some("failure") => vec![Effect::Open(subject, event)],
+        Some("failure" | "trap" | "traptimeout") => vec![Effect::Open(subject, event)],
         Some("up") => vec![Effect::OneOff(subject.clone(), event), Effect::End(subject)],
         _ => vec![Effect::OneOff(subject, event)],
     }
@@ -175,6 +175,14 @@ mod tests {
         assert!(
             matches!(&mine[..], [Effect::Open(subject, _)] if subject == "link:laptop pi/eth0")
         );
+    }
+
+    #[test]
+    fn a_failure_that_a_trap_reports_lasts_like_any_other() {
+        for cause in ["failure", "trap", "traptimeout"] {
+            let effects = effects(&Record { cause: Some(cause.into()), ..record("watch") });
+            assert!(matches!(effects[..], [Effect::Open(..)]), "{cause}");
+        }
     }
 
     #[test]

@@ -147,15 +147,25 @@ pub(super) fn is_confirmed(incident: &Incident, snapshot: &ServingSnapshot) -> b
 }
 
 /// Whether a link failure is explained by a node that is off: either the node is one end of the
-/// link, or it went off at about the same time.
+/// link, or it went off at about the same time. A fault at one end of the link explains it too.
 pub(super) fn is_explained(ledger: &IncidentLog, incident: &Incident) -> bool {
     let ("link", link) = incident.kind() else { return false };
-    let ends = link.split_once('/').map_or(link, |(ends, _)| ends);
+    let (ends, name) = link.split_once('/').unwrap_or((link, ""));
     let explains = |one: &Incident| {
-        let ("node", node) = one.kind() else { return false };
-        let off = one.events.iter().any(|event| ["dead", "left"].contains(&event.key.as_str()));
         let together = (one.began - incident.began).abs() < HOLD_DOWN;
-        one.ended.is_none() && off && (together || ends.split(' ').any(|end| end == node))
+        let is_end = |node| ends.split(' ').any(|end| end == node);
+        let is_off = |event: &IncidentEvent| ["dead", "left"].contains(&event.key.as_str());
+        one.ended.is_none()
+            && match one.kind() {
+                ("node", node) => one.events.iter().any(is_off) && (together || is_end(node)),
+                // Both ends of a direct cable lose their carrier. The first by name stands for it.
+                ("link", other) => other.split_once('/').is_some_and(|(node, other)| {
+                    let is_first = together && node < ends;
+                    let is_cause = if ends.contains(' ') { is_end(node) } else { is_first };
+                    other == name && !node.contains(' ') && is_cause
+                }),
+                _ => false,
+            }
     };
     ledger.incidents.iter().any(explains)
 }

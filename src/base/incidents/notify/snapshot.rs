@@ -102,8 +102,7 @@ impl StatusView<'_> {
             (super::real_servers::KIND, name) => {
                 self.group(name).is_some() && self.0.balance.is_some()
             }
-            // Give the monitor companion time to send its first report.
-            ("watch", _) => self.0.watches.is_some() || self.0.uptime_s < REBOOT.into(),
+            ("watch", _) => self.0.config.watches,
             // Only this node's own links can be checked.
             ("link", name) if name.split([' ', '/']).any(|end| end == self.0.node) => {
                 let own = name.split_once('/').map_or("", |(_, link)| link);

@@ -57,6 +57,7 @@ watch-services-fail = watched services are failing: { $names }; see `latido moni
 watch-certificate-expires = the certificate of service { $name } expires on { $date }: renew it
 watch-certificate-expired = the certificate of service { $name } expired on { $date }: renew it
 watch-fails = service { $name } is failing: { $why }
+watch-no-reason = no reason was given
 watch-reason = { $summary } ({ $detail })
 watch-up = service { $name } has recovered
 watch-started = started monitoring service { $name }

@@ -10,8 +10,8 @@ web-no-such-page = page not found
 web-foreign-form = cross-origin request refused
 web-old-form = the form has expired: reload the page
 web-unknown-action = `{ $action }` is not supported here; use the page's buttons
-web-action-outdated = Nothing was done, because a group has moved since the question was asked. Look at the
-    status, and ask again.
+web-action-outdated = Nothing was done, because a group has moved, or a node has changed its mode, since the
+    question was asked. Look at the status, and ask again.
 web-acknowledged = { $user } acknowledged { $subject }
 web-engine-silent = the engine does not respond: see its log
 web-engine-ended = the engine has exited

@@ -56,6 +56,7 @@ watch-services-fail = fallan servicios vigilados: { $names }; consulte `latido m
 watch-certificate-expires = el certificado del servicio { $name } caduca el { $date }: renuévelo
 watch-certificate-expired = el certificado del servicio { $name } caducó el { $date }: renuévelo
 watch-fails = el servicio { $name } falla: { $why }
+watch-no-reason = no se ha indicado el motivo
 watch-reason = { $summary } ({ $detail })
 watch-up = el servicio { $name } se ha recuperado
 watch-started = se vigila el servicio { $name }

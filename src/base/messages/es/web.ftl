@@ -10,8 +10,8 @@ web-no-such-page = no existe esa página
 web-foreign-form = petición de origen cruzado rechazada
 web-old-form = el formulario ha caducado: recargue la página
 web-unknown-action = `{ $action }` no se puede hacer aquí; use los botones de la página
-web-action-outdated = No se ha hecho nada, porque un grupo se ha movido desde que se hizo la pregunta. Mire
-    el estado y vuelva a intentarlo.
+web-action-outdated = No se ha hecho nada, porque un grupo se ha movido, o un nodo ha cambiado de modo, desde
+    que se hizo la pregunta. Mire el estado y vuelva a intentarlo.
 web-acknowledged = { $user } ha reconocido { $subject }
 web-engine-silent = el motor no responde: consulte su registro
 web-engine-ended = el motor ha terminado

@@ -28,7 +28,7 @@ pub(crate) struct FormAction {
     pub(crate) minutes: String,
     /// `subject`: what is acknowledged.
     pub(crate) subject: String,
-    /// `seen`: the [owners](Self::owners) that the user has confirmed the action for.
+    /// `seen`: the [circumstances](Self::circumstances) that the user has confirmed the action for.
     pub(crate) seen: String,
 }
 
@@ -48,17 +48,21 @@ impl FormAction {
         all.into_iter().filter(|(_, value)| !value.is_empty()).map(|(name, value)| (name, &**value))
     }
 
-    /// A checksum of where the groups run that the action is about.
-    fn owners(&self, groups: &[GroupView]) -> String {
+    /// A checksum of where the groups run that the action is about, and of which nodes are in
+    /// standby or maintenance.
+    fn circumstances(&self, view: &View) -> String {
+        let groups = serving::all(view);
         let is_about = |it: &&GroupView| self.group.is_empty() || it.group.name == self.group;
         let owners = groups.iter().filter(is_about).map(|it| (&it.group.name, &it.nodes));
-        digest(&serde_json::to_string(&Vec::from_iter(owners)).unwrap_or_default())
+        let nodes = view.status.iter().flat_map(|status| &status.nodes);
+        let modes = Vec::from_iter(nodes.map(|node| (&node.name, node.standby, node.maintenance)));
+        digest(&serde_json::to_string(&(Vec::from_iter(owners), modes)).unwrap_or_default())
     }
 }
 
-/// Whether a group has moved since the user was asked to confirm an action.
+/// Whether those have changed since the user was asked to confirm an action.
 pub(crate) fn is_outdated(view: &View, action: &FormAction) -> bool {
-    !action.seen.is_empty() && action.seen != action.owners(&serving::all(view))
+    !action.seen.is_empty() && action.seen != action.circumstances(view)
 }
 
 /// An action on a group or node. Another node may have the page's address when it is submitted.
@@ -195,7 +199,7 @@ pub(super) fn open(view: &View, reader: Reader<'_>) -> Markup {
 pub(super) fn confirm(view: &View, reader: Reader<'_>, action: &FormAction) -> Markup {
     let groups = serving::all(view);
     let node = if action.node.is_empty() { &view.node } else { &action.node }.clone();
-    let action = &FormAction { node, seen: action.owners(&groups), ..action.clone() };
+    let action = &FormAction { node, seen: action.circumstances(view), ..action.clone() };
     let (title, text) = question(reader, action, &groups);
     html! {
         h1 { (title) }

@@ -69,6 +69,7 @@ pub(super) fn build(
             source: facts.source.clone(),
             digest: facts.digest.clone(),
             heartbeat: facts.heartbeat,
+            watches: facts.has_watches,
         },
         quorum: quorum::report(snapshot, facts, &mut messages),
         authenticated: facts.authenticated,

@@ -73,6 +73,8 @@ pub struct Facts {
     pub references: reachability::ReferenceStatus,
     /// Whether the configuration is in Heartbeat's format.
     pub heartbeat: bool,
+    /// Whether the configuration has watches.
+    pub has_watches: bool,
     /// The active timing settings.
     pub times: latido_api::link_stats::CurrentTiming,
     /// Statistics of the received heartbeats.
@@ -250,6 +252,7 @@ impl Facts {
             fences: devices::FenceStatus::default(),
             references: reachability::ReferenceStatus::default(),
             heartbeat: config.source.is_heartbeat(),
+            has_watches: config.monitor.is_wanted(),
             times: times(config),
             gaps: latido_node::link_stats::QualityReader::default(),
             diagnoses: reachability::Diagnoses::default(),

@@ -188,3 +188,16 @@ fn a_blackout_counts_in_full_for_a_group_whose_last_record_is_gone() {
         assert_eq!((only.cause.as_str(), only.span.seconds()), ("power", 602.0), "{rounds}");
     }
 }
+
+#[test]
+fn a_time_without_a_node_outlives_its_records() {
+    let mut history = SampleHistory::serving(&["web"]);
+    history.now += 500.0;
+    history.add(Record { lost_ms: Some(200e3), ..Record::new("started", "info", "") });
+    history.serve("web", None);
+    let off = [Span { from: T + 300.0, to: T + 500.0 }];
+    assert_eq!(RecordedHistory::new(&history.all).gaps(&history.archive), off);
+    history.outage("web", "hand-over", (100.0, 1.0));
+    history.archive.update(&history.all, 1, history.now);
+    assert_eq!(RecordedHistory::new(&history.all[3..]).gaps(&history.archive), off);
+}

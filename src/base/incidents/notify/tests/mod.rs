@@ -507,6 +507,31 @@ fn links_to_a_stopped_node_are_not_notified() {
 }
 
 #[test]
+fn a_pulled_cable_is_one_incident() {
+    let mut pair = Pair::new(&notify());
+    for (node, peer) in [(0, None), (1, None), (0, Some("laptop")), (1, Some("pi"))] {
+        let (peer, link) = (peer.map(str::to_owned), Some("eth1".to_owned()));
+        pair.note(node, Record { peer, link, ..Record::new("link-down", "warning", "down") });
+    }
+    pair.advance(600.0);
+    assert_eq!(pair.titles().len(), 1, "{:?}", pair.titles());
+    for Notifier { ledger, snapshot, .. } in pair.companions.iter().map(|it| &it.notifier) {
+        let open = super::message::summaries(ledger, snapshot);
+        assert_eq!(Vec::from_iter(open.iter().map(|it| &*it.0.subject)), ["link:laptop/eth1"]);
+    }
+}
+
+#[test]
+fn a_watch_stays_configured_while_its_companion_is_away() {
+    let mut report = latido_api::report::Report { uptime_s: 9000, ..Default::default() };
+    let incident = super::incident::Incident::new("watch:printer/ipp", 0.0);
+    for has_watches in [true, false] {
+        report.config.watches = has_watches;
+        assert_eq!(super::snapshot::StatusView(&report).is_configured(&incident), has_watches);
+    }
+}
+
+#[test]
 fn a_second_death_is_notified_without_delay() {
     let mut pair = Pair::new(&notify());
     pair.groups[0].owner = Some("pi".into());
