@@ -8,6 +8,11 @@ on:
 permissions:
   contents: read
 
+# The files of the latest release are an apt repository. packaging/README.md explains its key.
+env:
+  LATIDO_APT_URL: ${{ github.server_url }}/${{ github.repository }}/releases/latest/download
+  LATIDO_APT_PUBLIC_KEY: ${{ vars.LATIDO_APT_PUBLIC_KEY }}
+
 jobs:
   checks:
     uses: ./.github/workflows/ci.yml
@@ -66,7 +71,9 @@ jobs:
           pattern: dist-*
           merge-multiple: true
           path: target/dist
-      - run: packaging/release checksums
+      - run: packaging/release repository checksums
+        env:
+          LATIDO_APT_SECRET_KEY: ${{ secrets.LATIDO_APT_SECRET_KEY }}
       - name: Publish, with the first section of the changelog
         env:
           GH_TOKEN: ${{ github.token }}

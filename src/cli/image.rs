@@ -11,7 +11,13 @@ Writes a folder for each node into the current directory, with the programs, the
 new key. Programs are also taken from a release or build in the current directory. A node with this
 machine's host name gets this machine's interface and USB serial adapter. See docs/raspberry-pi.md.
 
-Example: latido image new pi1 pi2 --address 192.168.0.20/24
+With one name, on the node that has survived, it writes a folder that replaces that dead node. This
+has a token that works once, with which the card fetches the key, the configuration and the
+services' files. See docs/replace-node.md.
+
+Examples:
+  latido image new pi1 pi2 --address 192.168.0.20/24
+  latido image new pi2                              replace the dead node pi2
 
 Exit codes: 0 success, 1 refused (nothing was written) or failed, 2 usage error";
 
@@ -38,7 +44,7 @@ pub(super) struct ImageArgs {
 
 #[derive(clap::Subcommand, Debug)]
 enum ImageCommand {
-    /// Write a folder for each node of a new pair
+    /// Write a folder for each node of a new pair, or for one that replaces a dead node
     #[command(after_help = NEW_HELP)]
     New(ImageNewArgs),
     /// Put Latido on a card, or into an image file
@@ -51,31 +57,45 @@ enum ImageCommand {
         #[arg(long)]
         first_boot: bool,
     },
+    /// Answer a replacement card; its token runs this through ssh
+    #[command(hide = true)]
+    Admit {
+        node: String,
+        #[arg(long)]
+        redeemed: bool,
+    },
 }
 
 #[derive(clap::Args, Debug)]
 struct ImageNewArgs {
-    /// Host name of the preferred node
+    /// Host name of the preferred node, or of the dead one
     node: String,
     /// Host name of the other node
-    other: String,
+    #[arg(requires = "address")]
+    other: Option<String>,
     /// The floating address, an unused one in the LAN
     #[arg(long, value_name = "ADDRESS/PREFIX", value_parser = super::pair::address)]
-    address: String,
+    #[arg(requires = "other")]
+    address: Option<String>,
     /// The cluster's name [default: both host names]
     #[arg(long, value_name = "NAME")]
+    #[arg(requires = "other")]
     cluster: Option<String>,
     /// A node's LAN interface [default: eth0]; may be repeated
     #[arg(long, value_name = "NODE=NAME", value_parser = of_node)]
+    #[arg(requires = "other")]
     interface: Vec<(String, String)>,
     /// A node's serial port [default: a Pi's pins 8 and 10]; may be repeated
     #[arg(long, value_name = "NODE=DEVICE", value_parser = of_node)]
+    #[arg(requires = "other")]
     serial: Vec<(String, String)>,
     /// The nodes have no serial cable
     #[arg(long, conflicts_with = "serial")]
+    #[arg(requires = "other")]
     no_serial: bool,
     /// Do not schedule a drill at 04:00 for a standby that has booted or changed
     #[arg(long)]
+    #[arg(requires = "other")]
     no_drill: bool,
     /// Latido for the nodes, or the directory of a release or build; may be repeated
     #[arg(long, value_name = "FILE")]
@@ -124,9 +144,13 @@ pub(super) fn run(args: ImageArgs) -> ExitCode {
     let outcome = match args.what {
         ImageCommand::Add(args) => return show_steps(add(&args)),
         ImageCommand::Install { folder, first_boot } => card::install_folder(&folder, first_boot),
+        ImageCommand::Admit { node, redeemed } => card::admit(&node, redeemed),
+        ImageCommand::New(args) if args.other.is_none() => {
+            card::replacement_folder(&args.node, &args.program)
+        }
         ImageCommand::New(args) => card::new_folders(&FolderOptions {
-            nodes: [args.node, args.other],
-            address: args.address,
+            nodes: [args.node, args.other.unwrap_or_default()],
+            address: args.address.unwrap_or_default(),
             cluster: args.cluster,
             interfaces: args.interface,
             serial: (!args.no_serial).then_some(args.serial),

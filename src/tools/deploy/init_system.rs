@@ -85,6 +85,7 @@ impl<'a> LatidoService<'a> {
         let users = ("/etc/sysusers.d/latido.conf".to_owned(), FileContents::new(SYSUSERS, 0o644));
         Ok(match self.init {
             _ if self.is(InitAction::IsDefined)? => Vec::new(),
+            InitSystem::Systemd if self.machine.package.is_some() => Vec::new(),
             InitSystem::Systemd if self.name == "latido" => vec![users, own(UNIT, 0o644)],
             InitSystem::Systemd => vec![own(WITNESS_UNIT, 0o644)],
             InitSystem::OpenRc => vec![own(OPENRC_SCRIPT, 0o755)],

@@ -117,7 +117,8 @@ fn uploads_survive_a_switchover_and_a_replaced_node() {
     laptop.fails("latido apply --file /tmp/renamed --without pi", "outdated files");
     let pi = lan.install(PI);
     pi.succeeds(recipe.split("```").nth(1).and_then(|it| it.strip_prefix("sh")).expect("a block"));
-    follow(&page("replace-node.md"), &[&laptop, &pi]);
+    let replacing = page("replace-node.md");
+    follow(replacing.split_once("## With a login").expect("a heading").1, &[&laptop, &pi]);
     laptop.until("moved", || laptop.run("latido switchover --to pi").code == Some(0));
     assert_eq!(laptop.does("curl -fsS http://192.168.0.20/hello.txt"), "hello\n");
 }

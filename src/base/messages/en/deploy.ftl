@@ -108,7 +108,7 @@ apply-edits-moved = { $node }: earlier edits are now in { $edited }.{ $number }
 apply-checks-pending = not all checks have passed: { $health }
 pair-not-running = no pair is running here: name the other machine, as in `latido pair pi`
 pair-setting-up = Setting up. Ctrl-C undoes all changes.
-pair-no-init = it has neither systemd nor OpenRC nor /etc/init.d: set it up by hand (docs/setup.md)
+pair-no-init = it has neither systemd nor OpenRC nor /etc/init.d: set it up by hand (docs/by-hand.md)
 pair-heartbeat = it has Heartbeat's files: see docs/from-heartbeat.md
 pair-other-source = Latido is running with { $source }: stop it first
 pair-dhcp-on-cable = { $name }: warning: a network manager waits for DHCP on the direct
@@ -132,7 +132,7 @@ pair-unknown-witness = the existing configuration has no witness of this name, o
     link to it: see docs/witness.md
 pair-witness-namesake = another witness of this name is running: switch it off
 pair-other-cluster = /etc/latido has the files of another cluster. Remove them, or see
-    docs/witness.md to share a witness
+    docs/witness-by-hand.md to share a witness
 pair-complete = Everything is already installed and running. To change the version, use `latido
     upgrade`.
 pair-using-file = {"\u000A"}Using { $file } from { $node }{"\u000A"}{ $diff }
@@ -198,7 +198,7 @@ pair-check-wires = For a serial cable, connect TX to RX, RX to TX and ground to 
 pair-port-renamed = { $node }: { $new } replaces { $old }
 pair-one-node = Latido runs on only one node: run this command without --witness first
 pair-witness-rule = only a pair with the rule `assume-dead` gets a witness this way. For other
-    clusters, see docs/witness.md
+    clusters, see docs/witness-by-hand.md
 pair-witness-wait = Waiting { $seconds } s, until the third voter votes
 pair-witness-heard = { $node }: reloaded, and hears { $witness }
 deploy-step-reload = reload Latido
@@ -214,7 +214,7 @@ pair-voter-ports = Allow UDP port 694 in the firewalls of all three machines; fo
     the nodes' own link is unicast
 pair-stranger = { $name } is not one of the nodes ({ $nodes }). To add it as a further node: `latido
     node add { $host }`. A replacement needs the name of the node that it replaces: run `hostnamectl
-    set-hostname NAME` on it, and change the name in /boot/firmware/user-data if it has that file
+    set-hostname NAME` on it, and create /etc/cloud/cloud-init.disabled if it has cloud-init
 node-not-running = Latido is not running here: run this command on a running node
 node-present = nothing to do: { $name } is a node already
 node-replace = { $name } is a node already. To set it up again: `latido pair { $host }`

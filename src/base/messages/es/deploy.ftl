@@ -121,7 +121,7 @@ apply-checks-pending = faltan comprobaciones por superar: { $health }
 pair-not-running = aquí no funciona ninguna pareja: indique la otra máquina, como en `latido pair
     pi`
 pair-setting-up = Instalando. Ctrl-C deshace todos los cambios.
-pair-no-init = no tiene systemd, OpenRC ni /etc/init.d: haga la instalación a mano (docs/setup.md)
+pair-no-init = no tiene systemd, OpenRC ni /etc/init.d: haga la instalación a mano (docs/by-hand.md)
 pair-heartbeat = tiene archivos de Heartbeat: consulte docs/from-heartbeat.md
 pair-other-source = Latido está en marcha con { $source }: deténgalo antes
 pair-dhcp-on-cable = { $name }: aviso: un gestor de red espera DHCP en el cable
@@ -145,7 +145,7 @@ pair-unknown-witness = la configuración existente no tiene un testigo con este 
     enlace UDP hacia él: consulte docs/witness.md
 pair-witness-namesake = hay otro testigo en marcha con este nombre: apáguelo
 pair-other-cluster = /etc/latido tiene los archivos de otro clúster. Bórrelos, o consulte
-    docs/witness.md para compartir un testigo
+    docs/witness-by-hand.md para compartir un testigo
 pair-complete = Todo está ya instalado y en marcha. Para cambiar de versión, use `latido upgrade`.
 pair-using-file = {"\u000A"}Se usa { $file } de { $node }{"\u000A"}{ $diff }
 pair-then-sync = Después, `latido sync setup`, que inicia la replicación de archivos.
@@ -211,7 +211,7 @@ pair-check-wires = Para un cable serie, una TX con RX, RX con TX y masa con masa
 pair-port-renamed = { $node }: { $new } sustituye a { $old }
 pair-one-node = Latido funciona solo en un nodo: ejecute antes esta orden sin --witness
 pair-witness-rule = solo una pareja con la regla `assume-dead` recibe así un testigo. Para otros
-    clústeres, consulte docs/witness.md
+    clústeres, consulte docs/witness-by-hand.md
 pair-witness-wait = Esperando { $seconds } s, hasta que vote el tercer votante
 pair-witness-heard = { $node }: recargado; oye a { $witness }
 deploy-step-reload = recargar Latido
@@ -227,7 +227,7 @@ pair-voter-ports = Permita el puerto UDP 694 en los cortafuegos de las tres máq
     el 695, si el enlace de los nodos es unicast
 pair-stranger = { $name } no es uno de los nodos ({ $nodes }). Para añadirlo como un nodo más: `latido
     node add { $host }`. Un sustituto necesita el nombre del nodo al que sustituye: ejecute en él
-    `hostnamectl set-hostname NAME`, y cambie el nombre en /boot/firmware/user-data si tiene ese archivo
+    `hostnamectl set-hostname NAME`, y cree /etc/cloud/cloud-init.disabled si tiene cloud-init
 node-not-running = Latido no está en marcha aquí: ejecute este comando en un nodo en marcha
 node-present = nada que hacer: { $name } ya es un nodo
 node-replace = { $name } ya es un nodo. Para instalarlo de nuevo: `latido pair { $host }`

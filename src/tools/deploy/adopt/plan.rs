@@ -227,7 +227,8 @@ impl AdoptedNode {
             }
             (file, _) => (node.name.clone(), file.cloned().unwrap_or_default()),
         };
-        if !node.test(&systemd::command_line(&["cat", "latido"]))?.success {
+        if node.package.is_none() && !node.test(&systemd::command_line(&["cat", "latido"]))?.success
+        {
             for (path, text) in [
                 ("/etc/sysusers.d/latido.conf", SYSUSERS),
                 ("/etc/systemd/system/latido.service", UNIT),

@@ -120,7 +120,10 @@ pub fn add_folder(place: &Path, choice: &FolderChoice<'_>) -> Result<CardSteps, 
         format!("{} has no config.txt: name the card's first partition, bootfs", place.display())
     })?;
     let source = choice.node.map(Path::to_owned).or(boot.host_name().map(PathBuf::from));
-    let source = source.ok_or("the card has no host name: name its node's folder with --node")?;
+    let source = source.ok_or_else(|| {
+        let imager = boot.imager_advice().map(|it| format!("{it}, or ")).unwrap_or_default();
+        format!("the card has no host name: {imager}name its node's folder with --node")
+    })?;
     let source = if source.join(NODE_FILE).exists() { source } else { source.join(FOLDER) };
     let folder = NodeFolder::read(&source).map_err(unchanged)?;
     let (profile, additions) = (choice.profile, Some(&folder));
@@ -144,13 +147,15 @@ pub fn add_folder(place: &Path, choice: &FolderChoice<'_>) -> Result<CardSteps, 
     }
     let mut done = vec![format!("{} copied to {}", source.display(), place.display())];
     for (name, text) in edits {
-        partition.write(name.as_ref(), text.as_bytes())?;
+        partition.write(Path::new(&name), text.as_bytes())?;
         done.push(format!("{name} starts the installation at the first boot"));
     }
     if let BootPartition::Image(image) = partition {
         image.close().map_err(describe)?;
     }
     done.extend(remarks(&findings).into_iter().chain(mismatch));
-    done.push(format!("Boot both nodes. Then {FOLDER}/result.txt there says what has happened."));
+    done.push(format!(
+        "Boot it and the other node. Then {FOLDER}/result.txt there says what has happened."
+    ));
     Ok(done)
 }

@@ -2,18 +2,19 @@
 //!
 //! It keeps no record of its progress. Each step looks at what is there, so after a power cut the
 //! next boot simply begins again. The folder's `node.txt` goes last, and ends the repetition.
+use super::invitation::Invitation;
 use super::joining::{self, JoinOutcome};
 use super::new_key::{self, KeyReplacement, PRIVATE_KEY};
 use super::{refuse_faults, remarks, uart, write};
 use crate::console::progress;
 use crate::executor::{Consent, Plan};
 use crate::init_system::{InitAction, LatidoService};
-use crate::remote::{AgentSession, ConfigDraft, FileContents, lock_all};
+use crate::remote::{AgentSession, ConfigDraft, FileContents, PROGRAM, lock_all, output_of};
 use latido_config::{KEYS_FILE, LATIDO_TOML};
 use latido_inspect::board::{Profile, detect};
 use latido_inspect::card::{
-    BootFiles, CONFIG_DIR, CardView, DEFAULT_HOST_NAME, NODE_FILE, NodeFolder, files_in, judge,
-    uses_header,
+    BootFiles, CONFIG_DIR, CardView, DEFAULT_HOST_NAME, NODE_FILE, NodeFolder, TOKEN_FILE,
+    files_in, judge, serial_devices,
 };
 use std::io::Write;
 use std::path::Path;
@@ -23,6 +24,8 @@ use std::{fs, io};
 const RESULT_FILE: &str = "result.txt";
 /// The pause between two attempts, while something that a person may supply is missing.
 const PAUSE: Duration = Duration::from_secs(2);
+/// The pause after a failure that has kept the surviving node busy.
+const LONG_PAUSE: Duration = Duration::from_secs(60);
 /// The time after which a replacement of the key is reported as waiting.
 const REPLACEMENT: Duration = Duration::from_secs(60);
 const NEXT_BOOT: &str = "Correct that, and boot again. Until the installation, the key stays here.";
@@ -66,15 +69,27 @@ impl FolderInstallation<'_> {
             // It was installed, and its other files may be overwritten already.
             folder.files.clear();
         }
+        let token = folder.files.get(Path::new(TOKEN_FILE));
+        if token.is_some_and(|new| fs::read(TOKEN_FILE).is_ok_and(|old| old != *new)) {
+            Invitation::forget()?;
+        }
         let notes = self.examine(&folder)?;
         self.name_machine()?;
-        let draft = self.draft(&folder)?;
-        if let Some(text) = self.set_up_uart(&draft)? {
+        let invitation = Invitation::of(&folder)?;
+        let serial = match &invitation {
+            Some(invitation) => invitation.serial.clone(),
+            None => serial_devices(&self.draft(&folder)?.load()?.0).collect(),
+        };
+        if let Some(text) = self.set_up_uart(&serial)? {
             return Ok(text);
         }
         let mut last = String::new();
         loop {
-            match self.attempt(&folder, &draft)? {
+            let (outcome, pause) = match &invitation {
+                Some(invitation) => self.replace_node(&folder, invitation)?,
+                None => (self.found_pair(&folder)?, PAUSE),
+            };
+            match outcome {
                 JoinOutcome::Waiting(why) if why == last => {}
                 JoinOutcome::Waiting(why) => {
                     let resume = if self.is_first_boot { "" } else { KEEP_RUNNING };
@@ -85,11 +100,12 @@ impl FolderInstallation<'_> {
                 JoinOutcome::Joined(text) => {
                     self.replace_key()?;
                     self.record(&format!("JOINED: {text}\n{notes}"));
+                    Invitation::forget()?;
                     remove(&self.dir.join(NODE_FILE)).map_err(|it| format!("{NODE_FILE}: {it}"))?;
                     return Ok(format!("{text}\n{notes}").trim_end().to_owned());
                 }
             }
-            std::thread::sleep(PAUSE);
+            std::thread::sleep(pause);
         }
     }
 
@@ -148,9 +164,10 @@ impl FolderInstallation<'_> {
     }
 
     /// Returns a message if the machine must boot before it goes on.
-    fn set_up_uart(&self, draft: &ConfigDraft) -> Result<Option<String>, String> {
-        let (root, config) = (Path::new("/"), draft.load()?.0);
-        let profile = self.profile.as_ref().filter(|profile| uses_header(profile, &config));
+    fn set_up_uart(&self, serial: &[String]) -> Result<Option<String>, String> {
+        let root = Path::new("/");
+        let profile =
+            self.profile.as_ref().filter(|it| serial.iter().any(|port| it.is_header(port)));
         let Some((profile, boot)) = profile.zip(BootFiles::place_for(root)) else {
             return Ok(None);
         };
@@ -166,19 +183,71 @@ impl FolderInstallation<'_> {
         ordered.map(|_| Some(text.into())).ok_or_else(|| "`systemctl reboot` has failed".into())
     }
 
-    fn attempt(&self, folder: &NodeFolder, draft: &ConfigDraft) -> Result<JoinOutcome, String> {
-        let machines = [AgentSession::open(None, &[])?];
-        lock_all(&machines)?;
-        let [machine] = &machines;
+    /// This machine, locked. It can install the folder's package.
+    fn machine(&self) -> Result<AgentSession, String> {
+        let status = output_of(&["dpkg-query", "-Wf", "${db:Status-Status}", "latido"]);
+        // A power cut has interrupted dpkg. Without its program, the package is installed again.
+        if status.is_ok_and(|it| it == "unpacked" || it.starts_with("half-")) {
+            let _ = fs::remove_file(PROGRAM);
+        }
+        let machine = AgentSession::open(None, &[self.dir.to_owned()])?;
+        lock_all(std::slice::from_ref(&machine)).map(|()| machine)
+    }
+
+    /// Installs the folder and these further files, and erases its secrets.
+    fn install(
+        &self,
+        service: LatidoService<'_>,
+        folder: &NodeFolder,
+        more: Option<(String, FileContents)>,
+    ) -> Result<(), String> {
+        installation(service, folder, more)?.execute(Consent::Given)?;
+        let secrets = self.dir.join(CONFIG_DIR);
+        wipe(&secrets).map_err(|error| format!("cannot erase {}: {error}", secrets.display()))
+    }
+
+    /// One attempt to meet the other node of a new pair.
+    fn found_pair(&self, folder: &NodeFolder) -> Result<JoinOutcome, String> {
+        let (machine, draft) = (&self.machine()?, &self.draft(folder)?);
         let service = LatidoService::on(machine, false)?;
         // Until now, a wrong address can still be corrected in the folder.
         if let Some(why) = joining::obstacle(machine, draft)? {
             return Ok(JoinOutcome::Waiting(why));
         }
-        installation(service, (folder, draft))?.execute(Consent::Given)?;
-        let secrets = self.dir.join(CONFIG_DIR);
-        wipe(&secrets).map_err(|error| format!("cannot erase {}: {error}", secrets.display()))?;
+        let needs_key = folder.has_key() && !Path::new(PRIVATE_KEY).exists();
+        let private = new_key::private_key(draft)?.filter(|_| needs_key);
+        self.install(service, folder, private.map(|file| (PRIVATE_KEY.to_owned(), file)))?;
         joining::join(machine, service, draft, self.profile.as_ref())
+    }
+
+    /// One attempt to be set up by the surviving node, and the pause before the next.
+    fn replace_node(
+        &self,
+        folder: &NodeFolder,
+        invitation: &Invitation,
+    ) -> Result<(JoinOutcome, Duration), String> {
+        let machine = self.machine()?;
+        let service = LatidoService::on(&machine, false)?;
+        self.install(service, folder, None)?;
+        let has_joined = service.is(InitAction::IsEnabled)?;
+        // The peer needs the lock.
+        drop(machine);
+        if !has_joined {
+            let reached = invitation.obstacle().map_or_else(|| invitation.reach_peer(), Err);
+            let joined = reached.map_err(|why| (why, PAUSE));
+            let joined = joined.and_then(|at| invitation.join(at).map_err(|it| (it, LONG_PAUSE)));
+            if let Err((why, pause)) = joined {
+                return Ok((JoinOutcome::Waiting(why), pause));
+            }
+        }
+        let machine = &self.machine()?;
+        let (service, draft) = (LatidoService::on(machine, false)?, self.draft(folder)?);
+        Ok(match joining::join(machine, service, &draft, self.profile.as_ref())? {
+            JoinOutcome::Joined(text) => {
+                (JoinOutcome::Joined(text + &invitation.missing_packages()), PAUSE)
+            }
+            waiting => (waiting, PAUSE),
+        })
     }
 }
 
@@ -190,20 +259,19 @@ fn mode_of(bytes: &[u8]) -> u32 {
 /// The plan for what is not there yet. Each file is on the disk before the next is written.
 fn installation<'a>(
     service: LatidoService<'a>,
-    (folder, draft): (&NodeFolder, &ConfigDraft),
+    folder: &NodeFolder,
+    more: Option<(String, FileContents)>,
 ) -> Result<Plan<'a>, String> {
     let (machine, mut plan) = (service.machine, Plan::new([service.machine]));
     if !machine.installed {
         plan.install_program(machine);
     }
     // An enabled service means that this node has met its peer, which a new one has not.
-    if folder.has_key() && service.is(InitAction::IsEnabled)? {
+    if folder.has_key() && !Path::new(TOKEN_FILE).exists() && service.is(InitAction::IsEnabled)? {
         plan.run(move || service.run(InitAction::Disable).map(drop));
     }
     let mut files = service.missing_files()?;
-    if folder.has_key() && !Path::new(PRIVATE_KEY).exists() {
-        files.extend(new_key::private_key(draft)?.map(|file| (PRIVATE_KEY.to_owned(), file)));
-    }
+    files.extend(more);
     for (path, bytes) in folder.files.iter().filter(|(path, _)| !path.exists()) {
         let file = FileContents { mode: mode_of(bytes), bytes: bytes.clone() };
         files.push((path.display().to_string(), file));
@@ -222,7 +290,9 @@ fn wipe(dir: &Path) -> io::Result<()> {
         return Ok(());
     }
     let mut files = Vec::from_iter(files_in(dir)?);
-    files.sort_by_key(|(name, _)| !Path::new(KEYS_FILE).ends_with(name));
+    files.sort_by_key(|(name, _)| {
+        ![KEYS_FILE, TOKEN_FILE].iter().any(|it| Path::new(it).ends_with(name))
+    });
     for (name, bytes) in files {
         let mut file = fs::File::options().write(true).open(dir.join(name))?;
         file.write_all(&vec![0; bytes.len()])?;

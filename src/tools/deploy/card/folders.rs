@@ -1,7 +1,8 @@
-//! `latido image new`: a folder for each node of a new pair.
+//! `latido image new`: a folder for each node of a new pair, or for one that replaces a dead node.
+use super::token::Survivor;
 use super::{hook, read, refuse_faults};
 use crate::initial_config::ConfigTemplate;
-use crate::remote::{ALL_TARGETS, THIS_PROGRAM, belongs_to, programs_in, survey};
+use crate::remote::{ALL_TARGETS, THIS_PROGRAM, belongs_to, package_for, programs_in, survey};
 use latido_config::{KEYS_FILE, LATIDO_TOML, per_node_value, position_of, toml_string};
 use latido_inspect::board::PI_HEADER_PORT;
 use latido_inspect::card::{
@@ -38,7 +39,15 @@ pub struct FolderOptions {
 pub fn new_folders(args: &FolderOptions) -> Result<String, String> {
     validate(args)?;
     let here = position_of(&args.nodes, &rustix::system::uname().nodename().to_string_lossy());
-    let programs = Vec::from_iter(programs(args, here.is_some())?);
+    let programs = Vec::from_iter(programs(&args.programs, here.is_some())?);
+    let has_pi = programs.iter().any(|(_, bytes)| Processor::of(bytes) != Some(Processor::X86_64));
+    if !has_pi && args.programs.is_empty() {
+        return Err(format!(
+            "no program for a Raspberry Pi was found. Build one with `packaging/release {}`, and \
+             run this command in the directory of the sources, or name it with --program",
+            Processor::Arm64.target()
+        ));
+    }
     let config = config(args, here)?;
     let key = latido_config::new_key_file()?;
     let files = [(LATIDO_TOML.into(), config.into()), (KEYS_FILE.into(), key.into())].into();
@@ -50,7 +59,7 @@ pub fn new_folders(args: &FolderOptions) -> Result<String, String> {
     let mut lines = Vec::new();
     for (index, node) in args.nodes.iter().enumerate() {
         folder.node = Some(node.clone());
-        write_folder(&folder, node).map_err(|error| {
+        write_folder(&folder, &args.programs).map_err(|error| {
             format!("cannot write {node}/: {error}. Remove both folders, and try again")
         })?;
         lines.push(match here == Some(index) {
@@ -62,29 +71,61 @@ pub fn new_folders(args: &FolderOptions) -> Result<String, String> {
         });
     }
     lines.extend((!args.no_drill).then(|| latido_messages::msg!(pair_nightly_drill).into()));
-    let names = Vec::from_iter(folder.programs.iter().map(|it| &it.0[PROGRAM_PREFIX.len()..]));
     Ok(format!(
         "wrote {}/ and {}/, with programs for {}\n  {}\n  Both folders contain a key, which the \
          nodes replace when they have met. Keep them private until then.",
         args.nodes[0],
         args.nodes[1],
-        names.join(", "),
+        targets_in(&folder).collect::<Vec<_>>().join(", "),
         lines.join("\n  ")
     ))
 }
 
-fn validate(args: &FolderOptions) -> Result<(), String> {
-    for node in &args.nodes {
-        let is_plain = node.bytes().all(|c| matches!(c, b'a'..=b'z' | b'0'..=b'9' | b'-'));
-        if !is_plain || !(1..=63).contains(&node.len()) || node.starts_with('-') {
-            return Err(format!("`{node}` is not a host name: use small letters, digits and -"));
-        } else if Path::new(node).symlink_metadata().is_ok() {
-            return Err(format!(
-                "{node} exists already. A pair's folders share a key, so to begin again, remove \
-                 both and prepare both nodes anew"
-            ));
-        }
+/// Writes the folder for a card that replaces the dead `node`, and returns the closing message.
+///
+/// # Errors
+/// It was refused or has failed, and nothing was written.
+pub fn replacement_folder(node: &str, named: &[PathBuf]) -> Result<String, String> {
+    validate_name(node, "remove it")?;
+    let survivor = Survivor::of(node)?;
+    let invitation = survivor.invitation()?;
+    let (programs, files) = (Vec::from_iter(programs(named, true)?), survivor.files(&invitation)?);
+    let folder = NodeFolder { node: Some(node.into()), programs, files, ..Default::default() };
+    let dir = std::path::absolute(node).unwrap_or_default().join(FOLDER).join(CONFIG_DIR);
+    write_folder(&folder, named)
+        .map_err(|error| format!("cannot write {node}/: {error}"))
+        .and_then(|()| survivor.issue_token(&invitation, &dir))
+        .inspect_err(|_| _ = fs::remove_dir_all(node))?;
+    let packages = match invitation.packages.join(" ") {
+        names if names.is_empty() => names,
+        names => format!("\n  The groups need these packages there: {names}"),
+    };
+    Ok(format!(
+        "wrote {node}/, with programs for {}\n  Write a card with that host name, and run: latido \
+         image add --node {node} BOOT-PARTITION\n  Its token works once, within 30 days, and \
+         fetches the pair's secrets. Keep the folder private until then.{packages}",
+        targets_in(&folder).collect::<Vec<_>>().join(", ")
+    ))
+}
+
+fn targets_in(folder: &NodeFolder) -> impl Iterator<Item = &str> {
+    folder.programs.iter().map(|it| &it.0[PROGRAM_PREFIX.len()..])
+}
+
+/// `fix`: what to do if its folder exists.
+fn validate_name(node: &str, fix: &str) -> Result<(), String> {
+    let is_plain = node.bytes().all(|c| matches!(c, b'a'..=b'z' | b'0'..=b'9' | b'-'));
+    if !is_plain || !(1..=63).contains(&node.len()) || node.starts_with('-') {
+        return Err(format!("`{node}` is not a host name: use small letters, digits and -"));
+    } else if Path::new(node).symlink_metadata().is_ok() {
+        return Err(format!("{node} exists already. To begin again, {fix}"));
     }
+    Ok(())
+}
+
+fn validate(args: &FolderOptions) -> Result<(), String> {
+    let fix = "remove both folders, which share a key, and prepare both nodes anew";
+    args.nodes.iter().try_for_each(|node| validate_name(node, fix))?;
     if args.nodes.first() == args.nodes.last() {
         return Err("the two nodes need different names".into());
     }
@@ -98,14 +139,14 @@ fn validate(args: &FolderOptions) -> Result<(), String> {
 
 /// The programs by their names in a folder: those that were named, and then those in the current
 /// directory. With `is_node`, this machine also gets the running one.
-fn programs(args: &FolderOptions, is_node: bool) -> Result<BTreeMap<String, Vec<u8>>, String> {
+fn programs(named: &[PathBuf], is_node: bool) -> Result<BTreeMap<String, Vec<u8>>, String> {
     let expand =
         |it: &PathBuf| if it.is_dir() { programs_in(it, &ALL_TARGETS) } else { vec![it.clone()] };
-    let mut paths = Vec::from_iter(args.programs.iter().flat_map(expand));
+    let mut paths = Vec::from_iter(named.iter().flat_map(expand));
     let nearby = programs_in(&std::env::current_dir().unwrap_or_default(), &ALL_TARGETS);
     let user = rustix::process::getuid().as_raw();
     paths.extend(nearby.into_iter().filter(|path| belongs_to(user, path)));
-    let (named, mut found) = (!args.programs.is_empty(), BTreeMap::new());
+    let mut found = BTreeMap::new();
     let is_pi = cfg!(not(target_arch = "x86_64"));
     for path in paths.into_iter().chain((is_node || is_pi).then(|| THIS_PROGRAM.into())) {
         let bytes = read(&path)?;
@@ -122,14 +163,6 @@ fn programs(args: &FolderOptions, is_node: bool) -> Result<BTreeMap<String, Vec<
         let target = targets.find(|it| path.to_string_lossy().contains(it.name));
         let target = target.map_or(processor.target(), |it| it.name);
         found.entry(format!("{PROGRAM_PREFIX}{target}")).or_insert(bytes);
-    }
-    let has_pi = found.values().any(|bytes| Processor::of(bytes) != Some(Processor::X86_64));
-    if !has_pi && !named {
-        return Err(format!(
-            "no program for a Raspberry Pi was found. Build one with `packaging/release {}`, and \
-             run this command in the directory of the sources, or name it with --program",
-            Processor::Arm64.target()
-        ));
     }
     Ok(found)
 }
@@ -186,7 +219,9 @@ pub(super) fn checksum_line(name: &str, program: &[u8]) -> String {
     format!("{sum}  {name}\n")
 }
 
-fn write_folder(folder: &NodeFolder, node: &str) -> io::Result<()> {
+/// Also copies the Debian package of each program, from among the `named` files.
+fn write_folder(folder: &NodeFolder, named: &[PathBuf]) -> io::Result<()> {
+    let node = folder.node.as_deref().unwrap_or_default();
     fs::DirBuilder::new().mode(0o700).create(node)?;
     let dir = Path::new(node).join(FOLDER);
     fs::create_dir_all(dir.join(CONFIG_DIR))?;
@@ -194,6 +229,11 @@ fn write_folder(folder: &NodeFolder, node: &str) -> io::Result<()> {
     for (name, bytes) in &folder.programs {
         fs::write(dir.join(name), bytes)?;
         sums += &checksum_line(name, bytes);
+    }
+    let targets = ALL_TARGETS.iter().filter(|it| targets_in(folder).any(|name| name == it.name));
+    let user = rustix::process::getuid().as_raw();
+    for path in targets.filter_map(|target| package_for(target, named, user)) {
+        fs::write(dir.join(path.file_name().unwrap_or_default()), fs::read(&path)?)?;
     }
     for (path, bytes) in &folder.files {
         fs::write(dir.join(CONFIG_DIR).join(path.file_name().unwrap_or_default()), bytes)?;
@@ -204,7 +244,7 @@ fn write_folder(folder: &NodeFolder, node: &str) -> io::Result<()> {
          to the card's drive bootfs, and add one line there.\n\n\
          If the drive has firstrun.sh, make this its second line:\n\n{}\n\n\
          Otherwise add this at the end of user-data:\n\nbootcmd: [{}]\n\n\
-         Boot both nodes. Then result.txt in this folder says what has happened.\n\n\
+         Boot it and the other node. Then result.txt in this folder says what has happened.\n\n\
          Another machine with Linux: run `sudo sh install.sh`.\n",
         hook::FIRSTRUN_LINE,
         hook::CLOUD_INIT

@@ -1,5 +1,7 @@
 //! The line that starts a folder's installation, and its place among Imager's settings.
-use latido_inspect::card::{BootFiles, CMDLINE, FIRSTRUN, USER_DATA, yaml_error};
+use latido_inspect::card::{
+    BootFiles, CMDLINE, CONFIG_TXT, FIRSTRUN, USER_DATA, cmdline_path, yaml_error,
+};
 
 /// Unlike `runcmd`, cloud-init runs `bootcmd` again after a power cut.
 pub(super) const CLOUD_INIT: &str = "sh /boot/firmware/latido/install.sh cloud-init";
@@ -12,19 +14,19 @@ const RUN_FIRSTRUN: &str = "systemd.run=/boot/firmware/firstrun.sh \
                             systemd.unit=kernel-command-line.target";
 
 /// The files to replace, with their new texts, in a safe order.
-pub(super) fn edits(boot: &BootFiles) -> Result<Vec<(&'static str, String)>, String> {
+pub(super) fn edits(boot: &BootFiles) -> Result<Vec<(String, String)>, String> {
     let text = |name| boot.text(name).unwrap_or_default();
     if boot.runs_firstrun() {
         let (first, rest) = text(FIRSTRUN).split_once('\n').unwrap_or((text(FIRSTRUN), ""));
         let new = format!("{first}\n{FIRSTRUN_LINE}\n{rest}");
-        Ok(Vec::from_iter((!rest.contains(FIRSTRUN_LINE)).then_some((FIRSTRUN, new))))
+        Ok(Vec::from_iter((!rest.contains(FIRSTRUN_LINE)).then_some((FIRSTRUN.into(), new))))
     } else if let Some(old) = boot.text(USER_DATA) {
-        Ok(Vec::from_iter(with_command(old)?.map(|new| (USER_DATA, new))))
+        Ok(Vec::from_iter(with_command(old)?.map(|new| (USER_DATA.into(), new))))
     } else {
         let script = format!("#!/bin/sh\n{FIRSTRUN_LINE}\n{OWN_FIRSTRUN}");
         Ok(vec![
-            (FIRSTRUN, script),
-            (CMDLINE, format!("{} {RUN_FIRSTRUN}\n", text(CMDLINE).trim())),
+            (FIRSTRUN.into(), script),
+            (cmdline_path(text(CONFIG_TXT)), format!("{} {RUN_FIRSTRUN}\n", text(CMDLINE).trim())),
         ])
     }
 }
@@ -45,7 +47,11 @@ fn with_command(old: &str) -> Result<Option<String>, String> {
         ));
     } else if !old.trim_start().starts_with("#cloud-config") {
         return Err(by_hand("does not begin with #cloud-config"));
-    } else if old.lines().find(is_code).is_some_and(|first| first.starts_with([' ', '{'])) {
+    } else if old.lines().find(is_code).is_some_and(|first| first.starts_with([' ', '{']))
+        || old.lines().any(|it| {
+            it.trim_start_matches(['"', '\'']).starts_with("bootcmd") && !it.starts_with("bootcmd:")
+        })
+    {
         return Err(by_hand("has an unusual layout"));
     }
     match lines.iter().rposition(|line| line.starts_with("bootcmd:")) {
@@ -86,6 +92,8 @@ mod tests {
         assert!(with_command("#!/bin/sh\n").is_err());
         for unknown in [
             "bootcmd: [date]",
+            "\"bootcmd\": [date]",
+            "bootcmd : [date]",
             "x:\n\ty: 1",
             "x: 1\n---\ny: 2",
             "  hostname: pi1",

@@ -1,6 +1,7 @@
 //! `latido image`: the preparation of SD cards, and their first boot.
 //!
-//! [`new_folders`] writes a folder for each node, and [`add_folder`] puts one on a boot partition.
+//! [`new_folders`] writes a folder for each node of a new pair, [`replacement_folder`] one for a
+//! dead node, and [`add_folder`] puts one on a boot partition.
 //! There `install.sh` picks the program, which then runs [`install_folder`]. [`add`] installs on
 //! both partitions of a mounted card instead. All of them ask [`latido_inspect::card::judge`].
 mod boot_partition;
@@ -9,14 +10,17 @@ mod disk_image;
 mod first_boot;
 mod folders;
 mod hook;
+mod invitation;
 mod joining;
 mod new_key;
+mod token;
 mod uart;
 
 pub use boot_partition::{FolderChoice, add_folder};
 pub use both_partitions::{CardContents, add};
 pub use first_boot::install_folder;
-pub use folders::{FolderOptions, new_folders};
+pub use folders::{FolderOptions, new_folders, replacement_folder};
+pub use token::admit;
 
 use latido_config::{Durability, NewFile};
 use latido_inspect::{Finding, FindingLevel};

@@ -1,7 +1,7 @@
 //! The settings that route a Pi's UART to its pins, and keep the console and Bluetooth off it.
 use super::{CardSteps, read, write};
 use latido_inspect::board::Profile;
-use latido_inspect::card::{CMDLINE, CONFIG_TXT, UartNeeds};
+use latido_inspect::card::{CONFIG_TXT, UartNeeds, cmdline_path};
 use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::{fs, io};
@@ -19,8 +19,9 @@ pub(super) fn set_up(profile: &Profile, boot: &Path, root: &Path) -> Result<Uart
     if profile.uart.boot.is_empty() {
         return Ok(UartChanges::default());
     }
-    let (config_file, cmdline_file) = (boot.join(CONFIG_TXT), boot.join(CMDLINE));
+    let config_file = boot.join(CONFIG_TXT);
     let mut config = read(&config_file)?;
+    let cmdline_file = boot.join(cmdline_path(&String::from_utf8_lossy(&config)));
     let cmdline = fs::read_to_string(&cmdline_file).unwrap_or_default();
     let needs = UartNeeds::of(profile, &String::from_utf8_lossy(&config), &cmdline);
     let mut steps = Vec::new();
@@ -47,5 +48,5 @@ pub(super) fn set_up(profile: &Profile, boot: &Path, root: &Path) -> Result<Uart
         let kept = Vec::from_iter(words.filter(|word| needs.consoles.iter().all(|it| it != word)));
         steps.push(write((kept.join(" ") + "\n").as_bytes(), &cmdline_file, None)?);
     }
-    Ok(UartChanges { steps, needs_boot: needs != UartNeeds::default() })
+    Ok(UartChanges { steps, needs_boot: needs.steps().is_some() })
 }

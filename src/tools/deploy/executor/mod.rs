@@ -86,7 +86,8 @@ impl<'a> Plan<'a> {
     }
 
     pub(crate) fn install_program(&mut self, machine: &'a AgentSession) {
-        let title = msg!(deploy_step_install, program = PROGRAM);
+        let title =
+            msg!(deploy_step_install, program = machine.package.as_deref().unwrap_or(PROGRAM));
         self.on(machine, title).run(|| machine.install_program());
     }
 

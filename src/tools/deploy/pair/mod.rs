@@ -21,6 +21,7 @@ use plan::PairPlan;
 use std::path::PathBuf;
 
 /// The options of [`run`].
+#[derive(Default)]
 pub struct PairOptions {
     /// The ssh destination of the other machine; optional when a running pair gets a witness.
     pub host: Option<SshTarget>,
@@ -71,9 +72,14 @@ pub fn run(args: &PairOptions) -> Result<String, String> {
         say(msg!(deploy_connecting, destination = destination.to_string()));
         machines.push(AgentSession::open(Some(destination), &args.program)?);
     }
-    lock_all(&machines)?;
+    run_on(&machines, args)
+}
+
+/// Like [`run`], with these sessions.
+pub(crate) fn run_on(machines: &[AgentSession], args: &PairOptions) -> Result<String, String> {
+    lock_all(machines)?;
     machines[..2].iter().try_for_each(crate::uninstall::refuse_standalone)?;
-    let plan = PairPlan::new(&machines, args)?;
+    let plan = PairPlan::new(machines, args)?;
     let files = plan.service_files()?;
     // An early check would fail on passwords and scripts that are not copied yet.
     let check_first = !plan.copies_other_files && files.is_empty();

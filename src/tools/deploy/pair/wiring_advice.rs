@@ -2,7 +2,7 @@
 use crate::console::{console, localized, say};
 use crate::remote::{AgentSession, ConfigSummary, Survey};
 use latido_inspect::board::{PI_HEADER_PORT, Profile, of_model};
-use latido_inspect::card::{CMDLINE, CONFIG_TXT, UartNeeds};
+use latido_inspect::card::{CONFIG_TXT, UartNeeds, cmdline_path};
 use latido_messages::msg;
 
 /// A link on which a heartbeat has arrived within this time receives.
@@ -107,8 +107,9 @@ pub(super) fn report_untried(machines: &[AgentSession], surveys: &[Survey]) -> R
             say(msg!(pair_no_serial_port, node, other, ports = survey.serial));
         }
         let Some(profile) = board(machine)? else { continue };
-        let read = |name| machine.read(&format!("/boot/firmware/{name}"));
-        if let Some((config, cmdline)) = read(CONFIG_TXT)?.zip(read(CMDLINE)?)
+        let read = |name: &str| machine.read(&format!("/boot/firmware/{name}"));
+        if let Some(config) = read(CONFIG_TXT)?
+            && let Some(cmdline) = read(&cmdline_path(&config.text()))?
             && let Some(steps) = UartNeeds::of(&profile, &config.text(), &cmdline.text()).steps()
         {
             say(msg!(pair_uart_needs, node, port = PI_HEADER_PORT, steps));

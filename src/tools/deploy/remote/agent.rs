@@ -3,7 +3,7 @@ use super::protocol::{self, AgentRequest, FILE_MAX, RemoteOutput, TimedReader, e
 use super::transaction::Transaction;
 use super::{FileContents, PROGRAM, THIS_PROGRAM, inspection, link_probe, survey};
 use latido_api::{Client, ClientError};
-use latido_node::run_dir::AGENT_LOCK;
+use latido_node::run_dir::{AGENT_LOCK, STATE_DIR};
 use latido_platform::process::{self, ChildExit, Launch};
 use latido_platform::runner::CapturedOutput;
 use latido_platform::signal::{self, Signals};
@@ -17,6 +17,7 @@ use std::time::{Duration, Instant};
 
 /// How long an engine may be unavailable while it restarts after a reload.
 const ENGINE_RESTART: Duration = Duration::from_secs(10);
+const DPKG_LOCK_SECONDS: u32 = 240;
 const OUTPUT_MAX: usize = 1 << 20;
 
 /// Serves requests until the input ends, then rolls back what was not committed.
@@ -104,7 +105,22 @@ impl SetupAgent {
         Ok(self.lock.is_some())
     }
 
+    fn install_package(&mut self, path: &str) -> Result<(), String> {
+        // Purging would delete the state that an earlier installation has left.
+        let undo = if Path::new(STATE_DIR).exists() { "--remove" } else { "--purge" };
+        self.changes.on_rollback(super::session::owned(&["dpkg", undo, "latido"]));
+        // At a first boot, cloud-init or apt's timer may be installing something.
+        let install = &mut || match output_of(&["dpkg", "--force-confold", "--install", path]) {
+            Err(why) if why.contains("locked by another process") => Ok(Some(why)),
+            done => done.map(|_| None),
+        };
+        super::wait_until(DPKG_LOCK_SECONDS, install)
+    }
+
     fn install_program(&mut self) -> Result<(), String> {
+        if let Ok(path) = std::env::var(super::shell::PACKAGE_VARIABLE) {
+            return self.install_package(&path);
+        }
         let program = read(THIS_PROGRAM, u64::MAX)?.ok_or("/proc is not mounted")?;
         self.changes.write(PROGRAM, &FileContents { mode: 0o755, ..program })
     }

@@ -112,8 +112,8 @@ pub(super) fn load(draft: &ConfigDraft) -> Result<LoadedDraft, String> {
     let node = config.find_node(Some(&draft.node)).map_err(|_| {
         format!(
             "{} is not one of the nodes in {} ({}). A replacement needs the name of the node that \
-             it replaces: run `hostnamectl set-hostname NAME` on it, and change the name in \
-             /boot/firmware/user-data if it has that file",
+             it replaces: run `hostnamectl set-hostname NAME` on it, and create \
+             /etc/cloud/cloud-init.disabled if it has cloud-init",
             draft.node,
             draft.path,
             config.nodes.join(", ")

@@ -10,12 +10,18 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub(crate) struct BuildTarget {
     pub(crate) name: &'static str,
     pub(crate) processor: Processor,
+    /// The end of its Debian package's name, which begins with dpkg's architecture.
+    pub(crate) package: &'static str,
 }
 
-const PC: BuildTarget = BuildTarget { name: "x86_64-unknown-linux-musl", processor: X86_64 };
-const ARM64: BuildTarget = BuildTarget { name: "aarch64-unknown-linux-musl", processor: Arm64 };
-const ARMV7: BuildTarget = BuildTarget { name: "armv7-unknown-linux-musleabihf", processor: Arm };
-const ARMV6: BuildTarget = BuildTarget { name: "arm-unknown-linux-musleabihf", processor: Arm };
+const PC: BuildTarget =
+    BuildTarget { name: "x86_64-unknown-linux-musl", processor: X86_64, package: "amd64" };
+const ARM64: BuildTarget =
+    BuildTarget { name: "aarch64-unknown-linux-musl", processor: Arm64, package: "arm64" };
+const ARMV7: BuildTarget =
+    BuildTarget { name: "armv7-unknown-linux-musleabihf", processor: Arm, package: "armhf-armv7" };
+const ARMV6: BuildTarget =
+    BuildTarget { name: "arm-unknown-linux-musleabihf", processor: Arm, package: "armhf-armv6" };
 pub(crate) const ALL_TARGETS: [BuildTarget; 4] = [PC, ARM64, ARMV7, ARMV6];
 
 /// The targets that a kernel with this `uname -m` may run, best first.
@@ -45,6 +51,19 @@ pub(crate) fn programs_in(dir: &Path, targets: &[BuildTarget]) -> Vec<PathBuf> {
         found
     };
     targets.iter().flat_map(of_target).collect()
+}
+
+/// A target's Debian package: in a `named` directory or beside a named program. If nothing is
+/// named, one of `user` in the current directory.
+pub(crate) fn package_for(target: &BuildTarget, named: &[PathBuf], user: u32) -> Option<PathBuf> {
+    let name = format!("latido_{VERSION}-1_{}.deb", target.package);
+    let here = Vec::from_iter(std::env::current_dir().ok().filter(|_| named.is_empty()));
+    let places = named.iter().chain(&here).flat_map(|it| {
+        [it.join(&name), it.join("target/dist").join(&name)]
+            .into_iter()
+            .chain(it.is_file().then(|| it.with_file_name(&name)))
+    });
+    places.filter(|it| it.is_file()).find(|it| !named.is_empty() || belongs_to(user, it))
 }
 
 /// Whether a file and its parent directories belong to `user` or root and are not world-writable.

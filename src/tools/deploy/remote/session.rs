@@ -30,14 +30,16 @@ const LOCK_SECONDS: u32 = 60;
 pub(crate) struct AgentSession {
     /// The host name, in lower case.
     pub(crate) name: String,
-    /// The ssh destination, or `None` for the local machine.
+    /// The ssh destination, or `None` for the local machine and for a caller.
     pub(crate) destination: Option<SshTarget>,
     /// Whether the program was installed before.
     pub(crate) installed: bool,
     /// Whether the installed program belongs to a package.
     pub(crate) packaged: bool,
+    /// The Debian package that installing the program installs. It has the systemd units.
+    pub(crate) package: Option<String>,
     pub(crate) runtime_dir: String,
-    child: Child,
+    child: Option<Child>,
     /// The agent's standard input, shared with the keepalive thread. `None` once the connection is
     /// closed.
     input: Arc<Mutex<Option<ChildStdin>>>,
@@ -59,7 +61,20 @@ impl AgentSession {
         programs: &[PathBuf],
         choice: AgentProgram,
     ) -> Result<AgentSession, String> {
-        let (shell, installed) = RemoteShell::start_agent(destination, programs, choice)?;
+        let started = RemoteShell::open(destination)?.start_agent(programs, choice)?;
+        AgentSession::through(started, destination)
+    }
+
+    /// The agent on the machine that has called this program, and lends it a shell.
+    pub(crate) fn of_caller(name: &str) -> Result<AgentSession, String> {
+        let started = RemoteShell::of_caller(name)?.start_agent(&[], AgentProgram::Installed)?;
+        AgentSession::through(started, None)
+    }
+
+    fn through(
+        (shell, installed): (RemoteShell, bool),
+        destination: Option<&SshTarget>,
+    ) -> Result<AgentSession, String> {
         let input = Arc::new(Mutex::new(Some(shell.input)));
         let shared = Arc::clone(&input);
         let keepalive = move || {
@@ -74,6 +89,7 @@ impl AgentSession {
             destination: destination.cloned(),
             installed,
             packaged: shell.packaged,
+            package: shell.package,
             runtime_dir: latido_node::run_dir::DEFAULT_DIR.to_owned(),
             child: shell.child,
             input,
@@ -91,7 +107,9 @@ impl AgentSession {
         }
         self.pending.set(Some(match request {
             AgentRequest::Run(_, _, seconds) => *seconds,
-            AgentRequest::Rollback | AgentRequest::Adopt(_) => UNDO_SECONDS,
+            AgentRequest::Rollback | AgentRequest::Adopt(_) | AgentRequest::InstallProgram => {
+                UNDO_SECONDS
+            }
             _ => 0,
         }));
         if write(&self.input, &protocol::encode(request)) { Ok(()) } else { Err(self.close()) }
@@ -311,12 +329,10 @@ impl AgentSession {
 
 impl Drop for AgentSession {
     fn drop(&mut self) {
-        if thread::lock(&self.input).take().is_none() {
-            let _ = self.child.kill();
-        } else {
-            // The agent releases its lock when it exits.
-            let _ = self.child.wait();
-        }
+        let was_open = thread::lock(&self.input).take().is_some();
+        // The agent releases its lock when it exits.
+        let end = |child: &mut Child| if was_open { child.wait().map(drop) } else { child.kill() };
+        let _ = self.child.as_mut().map(end);
     }
 }
 

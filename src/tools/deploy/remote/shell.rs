@@ -2,7 +2,7 @@
 //!
 //! All steps share one ssh connection, so ssh asks for a password only once. Every line that the
 //! shell evaluates is a constant in this file, apart from the program's size.
-use super::program_search::{BuildTarget, belongs_to, programs_in, targets_for};
+use super::program_search::{BuildTarget, belongs_to, package_for, programs_in, targets_for};
 use super::{PROGRAM, SshTarget, THIS_PROGRAM, protocol};
 use crate::console::{console, localized, say, warn};
 use latido_inspect::card::Processor;
@@ -10,6 +10,7 @@ use latido_messages::msg;
 use latido_platform::permissions;
 use latido_platform::user::User;
 use std::io::{BufRead, BufReader, Read, Write};
+use std::os::fd::AsFd;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
@@ -34,6 +35,9 @@ const SSH_OPTIONS: [&str; 6] = [
 /// Maximum output of a command or login script, in bytes.
 const OUTPUT_MAX: u64 = 64 << 10;
 
+/// Tells the agent where the uploaded package is.
+pub(super) const PACKAGE_VARIABLE: &str = "LATIDO_AGENT_PACKAGE";
+
 /// Succeeds if `$p` belongs to a package.
 const IS_PACKAGED: &str = "{ dpkg-query -S $p || rpm -qf $p || pacman -Qo $p; } >/dev/null 2>&1";
 
@@ -47,23 +51,26 @@ pub(crate) enum AgentProgram {
 
 /// A shell on this or another machine.
 pub(super) struct RemoteShell {
-    pub(super) child: Child,
+    /// `None` for a caller's shell.
+    pub(super) child: Option<Child>,
     pub(super) input: ChildStdin,
     pub(super) output: BufReader<ChildStdout>,
     /// Whether the installed program belongs to a package.
     pub(super) packaged: bool,
+    /// The name of the package that the agent installs instead of its own program.
+    pub(super) package: Option<String>,
     label: String,
 }
 
 impl RemoteShell {
-    /// Starts the agent at `destination`, or on this machine. Also returns whether Latido is
-    /// installed there. If not, a binary is uploaded, preferably from `programs`.
+    /// Starts the agent. Also returns whether Latido is installed there. If not, a binary is
+    /// uploaded, preferably from `programs`.
     pub(super) fn start_agent(
-        destination: Option<&SshTarget>,
+        self,
         programs: &[PathBuf],
         choice: AgentProgram,
     ) -> Result<(RemoteShell, bool), String> {
-        let mut shell = RemoteShell::open(destination)?;
+        let mut shell = self;
         if shell.run("id -u")?.1 != "0" {
             shell.sudo()?;
         }
@@ -72,6 +79,9 @@ impl RemoteShell {
         shell.packaged = installed && shell.run(IS_PACKAGED)?.0;
         if !installed || choice == AgentProgram::New && !shell.packaged {
             shell.upload(programs, choice)?;
+            if choice == AgentProgram::Installed {
+                shell.upload_package(programs)?;
+            }
         } else if !shell.has_agent()? {
             return Err(localized(msg!(
                 deploy_incompatible,
@@ -86,7 +96,8 @@ impl RemoteShell {
         Ok((shell, installed))
     }
 
-    fn open(destination: Option<&SshTarget>) -> Result<RemoteShell, String> {
+    /// A shell at `destination`, or on this machine.
+    pub(super) fn open(destination: Option<&SshTarget>) -> Result<RemoteShell, String> {
         let label = destination.map_or(localized(msg!(deploy_this_machine)), SshTarget::to_string);
         // `setsid` detaches a local sudo from the terminal, so it cannot consume the user's input.
         let program = if destination.is_some() { "ssh" } else { "setsid" };
@@ -105,8 +116,28 @@ impl RemoteShell {
         let mut child =
             child.map_err(|error| localized(msg!(deploy_cannot_run, program, error)))?;
         let (input, output) = child.stdin.take().zip(child.stdout.take()).ok_or("no pipes")?;
-        let mut shell =
-            RemoteShell { child, input, output: BufReader::new(output), packaged: false, label };
+        RemoteShell::greet(Some(child), (input, output), label)
+    }
+
+    /// The shell that the caller of this program lends it, with [`lend_shell`]. From now on, the
+    /// standard output goes to standard error.
+    pub(super) fn of_caller(label: &str) -> Result<RemoteShell, String> {
+        let take = || -> std::io::Result<_> {
+            let input = std::io::stdout().as_fd().try_clone_to_owned()?;
+            let output = std::io::stdin().as_fd().try_clone_to_owned()?;
+            rustix::stdio::dup2_stdout(std::io::stderr())?;
+            Ok((input.into(), output.into()))
+        };
+        RemoteShell::greet(None, take().map_err(|error| error.to_string())?, label.to_owned())
+    }
+
+    fn greet(
+        child: Option<Child>,
+        (input, output): (ChildStdin, ChildStdout),
+        label: String,
+    ) -> Result<RemoteShell, String> {
+        let output = BufReader::new(output);
+        let mut shell = RemoteShell { child, input, output, packaged: false, package: None, label };
         shell.result().map_err(|_| localized(msg!(deploy_no_login, label = shell.label)))?;
         Ok(shell)
     }
@@ -160,7 +191,7 @@ impl RemoteShell {
             say(msg!(deploy_using_copy, label, machine));
             return Ok(());
         }
-        let user = sudo_user().map_or(rustix::process::getuid().as_raw(), |user| user.uid);
+        let user = real_user();
         for path in programs_in(Path::new("."), targets) {
             let name = path.display();
             if !belongs_to(user, &std::path::absolute(&path).unwrap_or_default()) {
@@ -193,20 +224,43 @@ impl RemoteShell {
         if !targets.iter().any(|target| Processor::of(&bytes) == Some(target.processor)) {
             return Ok(false);
         }
-        let (created, dir) = self.run(CREATE_PROGRAM)?;
-        if !created {
-            return Err(localized(msg!(deploy_no_directory, label)));
-        }
-        let size = bytes.len();
-        self.send(format!("latido-run head -c {size} >&4 || exit; exec 4>&-\n").as_bytes())?;
-        let sent = self.send(&bytes).and_then(|()| self.result());
-        sent.map_err(|lost| localized(msg!(deploy_upload_failed, lost, dir, label)))?;
+        self.send_file(&bytes)?;
         let works = self.has_agent()?;
         if !works {
             let output = self.run("$p --version 2>&1")?.1;
             warn(msg!(deploy_upload_broken, label, output));
         }
         Ok(works)
+    }
+
+    /// Sets `$p` to a new file with these bytes.
+    fn send_file(&mut self, bytes: &[u8]) -> Result<(), String> {
+        let ((created, dir), label) = (self.run(CREATE_PROGRAM)?, self.label.clone());
+        if !created {
+            return Err(localized(msg!(deploy_no_directory, label)));
+        }
+        let size = bytes.len();
+        self.send(format!("latido-run head -c {size} >&4 || exit; exec 4>&-\n").as_bytes())?;
+        let sent = self.send(bytes).and_then(|()| self.result());
+        sent.map(drop).map_err(|lost| localized(msg!(deploy_upload_failed, lost, dir, label)))
+    }
+
+    /// Uploads the Debian package for the machine, if it has dpkg and there is one.
+    fn upload_package(&mut self, named: &[PathBuf]) -> Result<(), String> {
+        let (has_dpkg, architecture) = self.run("dpkg --print-architecture 2>&1")?;
+        let targets = targets_for(&self.run("uname -m")?.1).iter();
+        let mut fitting = targets.filter(|it| has_dpkg && it.package.starts_with(&architecture));
+        let Some(path) = fitting.find_map(|it| package_for(it, named, real_user())) else {
+            return Ok(());
+        };
+        let name = path.display();
+        let bytes = std::fs::read(&path)
+            .map_err(|error| localized(msg!(deploy_cannot_read, name, error)))?;
+        self.run("exec 6<&3")?;
+        self.send_file(&bytes)?;
+        self.run(&format!("exec 5<&3 3<&6 6<&-; export {PACKAGE_VARIABLE}=/proc/$$/fd/5"))?;
+        self.package = Some(name.to_string());
+        Ok(())
     }
 
     fn has_agent(&mut self) -> Result<bool, String> {
@@ -242,6 +296,30 @@ impl RemoteShell {
     fn lost(&self) -> String {
         localized(msg!(deploy_lost, label = self.label))
     }
+}
+
+/// Runs a command whose other end gets a shell on this machine. The error is its standard error.
+pub(crate) fn lend_shell(words: &[String]) -> Result<(), String> {
+    let run = || -> std::io::Result<_> {
+        let mut command = Command::new(&words[0]);
+        command.args(&words[1..]).stdin(Stdio::piped()).stdout(Stdio::piped());
+        permissions::admit(&mut command)?;
+        let mut remote = command.stderr(Stdio::piped()).spawn()?;
+        let pipes = remote.stdout.take().zip(remote.stdin.take());
+        let (input, output) = pipes.ok_or(std::io::ErrorKind::BrokenPipe)?;
+        let mut shell =
+            Command::new("sh").args(["-c", LOOP]).stdin(input).stdout(output).spawn()?;
+        let result = remote.wait_with_output();
+        // The agent ends when it has undone what was not committed.
+        shell.wait().and(result)
+    };
+    let output = run().map_err(|error| format!("cannot run {}: {error}", words[0]))?;
+    output.status.success().then_some(()).ok_or(String::from_utf8_lossy(&output.stderr).into())
+}
+
+/// The user whose files are trusted.
+fn real_user() -> u32 {
+    sudo_user().map_or(rustix::process::getuid().as_raw(), |user| user.uid)
 }
 
 /// ssh, as the user whose keys and settings apply.

@@ -1,13 +1,14 @@
 //! The files on a Raspberry Pi's boot partition that decide how it boots, and what Raspberry Pi
 //! Imager has put into them.
 use super::Processor;
+use crate::board::holds_for_all;
 use saphyr_parser::{Event, Parser};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The firmware's settings.
 pub const CONFIG_TXT: &str = "config.txt";
-/// The kernel's command line.
+/// The kernel's command line, unless [`cmdline_path`] says otherwise.
 pub const CMDLINE: &str = "cmdline.txt";
 /// Imager's settings for cloud-init, from Raspberry Pi OS Trixie on.
 pub const USER_DATA: &str = "user-data";
@@ -39,19 +40,37 @@ pub fn yaml_error(text: &str) -> Option<String> {
     (documents > 1).then(|| "it has more than one document".to_owned())
 }
 
+/// Where a `config.txt` puts the kernel's command line, for every board.
+pub fn cmdline_path(config: &str) -> String {
+    let (mut for_all, mut lines) = (true, Vec::new());
+    for line in config.lines().map(|line| line.split('#').next().unwrap_or(line).trim()) {
+        for_all = if line.starts_with('[') { line == "[all]" } else { for_all };
+        lines.extend(for_all.then_some(line));
+    }
+    let value = |key: &str| {
+        lines.iter().rev().find_map(|line| line.strip_prefix(key)).filter(|it| !it.contains(".."))
+    };
+    let name = value("cmdline=").unwrap_or(CMDLINE);
+    let prefix = value("os_prefix=").filter(|_| !name.starts_with('/')).unwrap_or_default();
+    format!("{prefix}{name}").trim_start_matches('/').to_owned()
+}
+
 impl BootFiles {
     /// Reads a partition through two functions of a file's name. `None`: it has no `config.txt`.
     pub fn read(
         read: impl Fn(&str) -> Option<Vec<u8>>,
         exists: impl Fn(&str) -> bool,
     ) -> Option<BootFiles> {
-        let text = |name| Some((name, String::from_utf8_lossy(&read(name)?).into_owned()));
+        let cmdline = cmdline_path(&String::from_utf8_lossy(&read(CONFIG_TXT)?));
+        let text = |name| {
+            let bytes = read(if name == CMDLINE { &cmdline } else { name })?;
+            Some((name, String::from_utf8_lossy(&bytes).into_owned()))
+        };
         let names = [CONFIG_TXT, CMDLINE, USER_DATA, FIRSTRUN];
         let kernels = KERNELS_32.into_iter().chain(KERNELS_64).filter(|name| exists(name));
         let has_userconf = USERCONF.into_iter().any(&exists);
         let texts = names.into_iter().filter_map(text).collect();
         Some(BootFiles { texts, kernels: kernels.collect(), has_userconf })
-            .filter(|it| it.text(CONFIG_TXT).is_some())
     }
 
     /// Reads a mounted partition.
@@ -100,6 +119,21 @@ impl BootFiles {
         self.text(file).unwrap_or_default().lines().filter(|line| !line.trim().starts_with('#'))
     }
 
+    /// What to do if `user-data` is still the system's own, which has only comments.
+    pub fn imager_advice(&self) -> Option<&'static str> {
+        let is_bare =
+            self.text(USER_DATA).is_some() && self.settings().all(|it| it.trim().is_empty());
+        is_bare.then_some(
+            "write the card again with Raspberry Pi Imager 2 or newer, because Imager 1 drops all \
+             settings for this system",
+        )
+    }
+
+    /// Whether a Pi 5 boots a kernel with pages of 16 KiB.
+    pub(super) fn has_large_pages(&self) -> bool {
+        self.kernels.contains(&KERNELS_64[1])
+    }
+
     /// Whether the next boot runs the script of a node's folder.
     pub(super) fn starts_folder(&self) -> bool {
         self.settings().any(|line| line.contains("/latido/install.sh"))
@@ -130,7 +164,7 @@ impl BootFiles {
     /// Whether a 32-bit system boots its 64-bit kernel. A Pi 4 or 5 does so unless told otherwise.
     pub(super) fn boots_64_bits(&self, board: Option<&str>) -> bool {
         let config = self.text(CONFIG_TXT).unwrap_or_default();
-        let is_set = |line| crate::board::holds_for_all(config, line);
+        let is_set = |line| holds_for_all(config, line);
         let is_default = matches!(board, Some("pi-4" | "pi-5")) && !is_set("arm_64bit=0");
         self.kernels.contains(&KERNELS_64[0]) && (is_default || is_set("arm_64bit=1"))
     }

@@ -39,8 +39,10 @@ pub(super) fn check(card: &CardView<'_>, verdict: &mut CardVerdict) {
     if !has_booted(card) && card.boot.is_some_and(|boot| !boot.creates_user()) {
         let what = "the card creates no user. Raspberry Pi OS then asks for one on its screen, and \
                     Trixie does not go on until it has one";
-        let fix = "enter a user in Imager, or put a userconf.txt on the boot partition";
-        verdict.add("user", Warning, what.into(), fix);
+        let fix =
+            card.boot.and_then(|boot| boot.imager_advice()).unwrap_or("enter a user in Imager");
+        let fix = format!("{fix}, or put a userconf.txt on the boot partition");
+        verdict.add("user", Warning, what.into(), &fix);
     }
 }
 

@@ -12,6 +12,12 @@ pub const NODE_FILE: &str = "node.txt";
 pub const CONFIG_DIR: &str = "config";
 /// What its programs' names begin with. The target follows.
 pub const PROGRAM_PREFIX: &str = "latido-";
+/// What a card that replaces a dead node has instead of a configuration.
+pub const INVITATION_FILE: &str = "/etc/latido/invitation.json";
+/// Its token, instead of the cluster key.
+pub const TOKEN_FILE: &str = "/etc/latido/invitation.key";
+/// The ssh host keys of the node that accepts the token.
+pub const HOST_KEYS_FILE: &str = "/etc/latido/invitation.hosts";
 /// The most that a folder may hold: four programs, even unoptimised ones.
 const BYTES_MAX: u64 = 1 << 30;
 
@@ -81,9 +87,11 @@ impl NodeFolder {
         Ok(folder)
     }
 
-    /// Whether its key is still there. An installation overwrites it with zeros, and deletes it.
+    /// Whether its key or token is still there. An installation overwrites it with zeros, and
+    /// deletes it.
     pub fn has_key(&self) -> bool {
-        let key = self.files.get(Path::new(KEYS_FILE));
-        key.is_some_and(|bytes| bytes.first().is_some_and(|first| *first != 0))
+        let mut keys =
+            [KEYS_FILE, TOKEN_FILE].into_iter().filter_map(|it| self.files.get(Path::new(it)));
+        keys.any(|bytes| bytes.first().is_some_and(|first| *first != 0))
     }
 }

@@ -1,6 +1,6 @@
 //! The test whether a card becomes one of its configuration's nodes: its host name, its key, and
 //! the other files that the configuration names.
-use super::{CardVerdict, CardView};
+use super::{CardVerdict, CardView, HOST_KEYS_FILE, TOKEN_FILE};
 use crate::FindingLevel::{Fault, Note, Warning};
 use latido_config::{
     Diagnostic, LATIDO_TOML, NodeConfig, check_keys, directory, key_file_of, load_draft,
@@ -45,6 +45,20 @@ pub(super) fn check(card: &CardView<'_>, verdict: &mut CardVerdict) -> Option<No
     named_files(("", &document), (&nodes, &node), &mut named);
     named.into_iter().for_each(|path| check_file(card, path, verdict));
     config
+}
+
+/// The same for a card that fetches its configuration, and so has none yet.
+pub(super) fn check_replacement(
+    card: &CardView<'_>,
+    verdict: &mut CardVerdict,
+) -> Option<NodeConfig> {
+    node_name(card, card.additions?.node.as_slice(), verdict);
+    for path in [TOKEN_FILE, HOST_KEYS_FILE].map(Path::new) {
+        if card.file(path).is_none() {
+            verdict.add("key", Fault, format!("{} is missing", path.display()), COPY_AGAIN);
+        }
+    }
+    None
 }
 
 const COPY_AGAIN: &str = "copy the node's whole folder again";

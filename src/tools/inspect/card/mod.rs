@@ -10,11 +10,16 @@ mod serial;
 #[cfg(test)]
 mod tests;
 
-pub use boot_files::{BootFiles, CMDLINE, CONFIG_TXT, FIRSTRUN, USER_DATA, yaml_error};
-pub use folder::{CONFIG_DIR, FOLDER, NODE_FILE, NodeFolder, PROGRAM_PREFIX, files_in};
+pub use boot_files::{
+    BootFiles, CMDLINE, CONFIG_TXT, FIRSTRUN, USER_DATA, cmdline_path, yaml_error,
+};
+pub use folder::{
+    CONFIG_DIR, FOLDER, HOST_KEYS_FILE, INVITATION_FILE, NODE_FILE, NodeFolder, PROGRAM_PREFIX,
+    TOKEN_FILE, files_in,
+};
 pub use identity::DEFAULT_HOST_NAME;
 pub use program::Processor;
-pub use serial::{UartNeeds, uses_header};
+pub use serial::{UartNeeds, serial_devices, uses_header};
 
 use crate::board::Profile;
 use crate::{Finding, FindingLevel};
@@ -63,8 +68,12 @@ impl CardView<'_> {
 /// Judges the program, the host name, the configuration with its files, and the serial port.
 pub fn judge(card: &CardView<'_>) -> Vec<Finding> {
     let mut verdict = CardVerdict(Vec::new());
-    let config = identity::check(card, &mut verdict);
-    program::check(card, config.is_some(), &mut verdict);
+    let is_replacement = card.file(INVITATION_FILE.as_ref()).is_some();
+    let config = match is_replacement {
+        true => identity::check_replacement(card, &mut verdict),
+        false => identity::check(card, &mut verdict),
+    };
+    program::check(card, is_replacement || config.is_some(), &mut verdict);
     serial::check(card, config.as_ref().or(card.config), &mut verdict);
     first_boot::check(card, &mut verdict);
     verdict.0

@@ -52,6 +52,12 @@ fn is_complete(program: &[u8]) -> bool {
         || has_all::<elf::FileHeader32<Endianness>>(program)
 }
 
+/// Whether a kernel with pages of 16 KiB can load a program.
+fn suits_large_pages(program: &[u8]) -> bool {
+    let Ok(file) = ElfFile::<elf::FileHeader32<Endianness>>::parse(program) else { return true };
+    file.segments().all(|it| it.address().wrapping_sub(it.file_range().0) % (16 << 10) == 0)
+}
+
 /// The processor of the card's own programs.
 fn processor(card: &CardView<'_>) -> Option<Processor> {
     let own = ["usr/bin/env", "usr/bin/dash", "usr/bin/sh"].map(|it| Some(card.root?.join(it)));
@@ -91,7 +97,14 @@ pub(super) fn check(card: &CardView<'_>, is_needed: bool, verdict: &mut CardVerd
         verdict.add("program", FindingLevel::Fault, what, "copy or build it again");
     }
     let fits = |bytes: &[u8]| Processor::of(bytes).is_some_and(|it| runs(card, system, it));
+    let may_be_pi_5 = card.profile.is_none_or(|it| it.name == "pi-5");
+    let has_large_pages = may_be_pi_5 && card.boot.is_some_and(|it| it.has_large_pages());
+    let loads = programs.iter().any(|(_, bytes)| fits(bytes) && suits_large_pages(bytes));
     match programs.iter().find(|(_, bytes)| fits(bytes)) {
+        Some((name, _)) if has_large_pages && !loads => {
+            let what = format!("a Pi 5 cannot load {name}, which is linked for pages of 4 KiB");
+            verdict.add("program", FindingLevel::Warning, what, &build);
+        }
         Some((name, _)) if system.is_some() => verdict.good("program", format!("{name} fits")),
         Some(_) => verdict.not_seen("program", "the processor that the card's system is for"),
         None if programs.is_empty() => {

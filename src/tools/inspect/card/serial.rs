@@ -1,5 +1,5 @@
 //! The test whether a card's serial link has its UART, and nothing else uses that.
-use super::{CMDLINE, CONFIG_TXT, CardVerdict, CardView};
+use super::{CMDLINE, CONFIG_TXT, CardVerdict, CardView, cmdline_path};
 use crate::FindingLevel::{Fault, Note, Warning};
 use crate::board::{PI_HEADER_PORT, Profile, holds_for_all};
 use latido_config::{Medium, NodeConfig};
@@ -11,6 +11,8 @@ pub struct UartNeeds {
     pub lines: Vec<String>,
     /// The words of the kernel's command line that put a console on it.
     pub consoles: Vec<String>,
+    /// The file with that command line.
+    pub cmdline_path: String,
 }
 
 impl UartNeeds {
@@ -22,20 +24,23 @@ impl UartNeeds {
         };
         let lines = profile.uart.boot.iter().filter(|line| !holds_for_all(config, line));
         let consoles = cmdline.split_whitespace().filter(is_console).map(str::to_owned);
-        UartNeeds { lines: lines.cloned().collect(), consoles: consoles.collect() }
+        let cmdline_path = cmdline_path(config);
+        UartNeeds { lines: lines.cloned().collect(), consoles: consoles.collect(), cmdline_path }
     }
 
     /// The steps for a person, or `None` if the UART is ready.
     pub fn steps(&self) -> Option<String> {
         let (lines, consoles) = (self.lines.join(" and "), self.consoles.join(" and "));
         let add = (!lines.is_empty()).then(|| format!("add {lines} at the end of {CONFIG_TXT}"));
-        let remove = (!consoles.is_empty()).then(|| format!("remove {consoles} from {CMDLINE}"));
+        let remove =
+            (!consoles.is_empty()).then(|| format!("remove {consoles} from {}", self.cmdline_path));
         let steps = Vec::from_iter(add.into_iter().chain(remove));
         (!steps.is_empty()).then(|| steps.join(", ") + ", and reboot")
     }
 }
 
-fn devices(config: &NodeConfig) -> impl Iterator<Item = String> {
+/// The ports of a node's serial links.
+pub fn serial_devices(config: &NodeConfig) -> impl Iterator<Item = String> {
     config.links.iter().filter_map(|link| match &link.medium {
         Medium::Serial { device, .. } => Some(device.display().to_string()),
         _ => None,
@@ -44,18 +49,18 @@ fn devices(config: &NodeConfig) -> impl Iterator<Item = String> {
 
 /// Whether a node's serial link uses the pins of its board.
 pub fn uses_header(profile: &Profile, config: &NodeConfig) -> bool {
-    devices(config).any(|device| profile.is_header(&device))
+    serial_devices(config).any(|device| profile.is_header(&device))
 }
 
 pub(super) fn check(card: &CardView<'_>, config: Option<&NodeConfig>, verdict: &mut CardVerdict) {
     let Some(profile) = card.profile else {
-        if config.is_none_or(|it| devices(it).next().is_some()) && card.additions.is_none() {
+        if config.is_none_or(|it| serial_devices(it).next().is_some()) && card.additions.is_none() {
             let what = "not seen: the board, and so what its serial port needs".into();
             verdict.add("board", Note, what, "pass --board NAME");
         }
         return;
     };
-    for device in config.into_iter().flat_map(devices) {
+    for device in config.into_iter().flat_map(serial_devices) {
         if let Some((what, fix)) = profile.wrong_port(&device) {
             verdict.add("serial", Warning, what, &fix);
         }
@@ -75,6 +80,9 @@ pub(super) fn check(card: &CardView<'_>, config: Option<&NodeConfig>, verdict: &
     let [config, cmdline] = [CONFIG_TXT, CMDLINE].map(|name| boot.text(name).unwrap_or_default());
     let needs = UartNeeds::of(profile, config, cmdline);
     match needs.steps().filter(|_| card.additions.is_none()) {
+        None if boot.text(CMDLINE).is_none() => {
+            verdict.not_seen("serial", &format!("{}, with the console", cmdline_path(config)));
+        }
         None => verdict.good("serial", format!("{PI_HEADER_PORT} is on pins 8 and 10, and free")),
         Some(fix) if needs.consoles.is_empty() => {
             verdict.add("boot", Warning, "the full UART is not on the pins".into(), &fix);

@@ -38,6 +38,7 @@ impl TestCard {
     fn new() -> TestCard {
         let boot = [
             (CONFIG_TXT, ""),
+            (CMDLINE, "rootwait"),
             (USER_DATA, "hostname: pi1\n"),
             ("userconf.txt", ""),
             ("kernel8.img", ""),
@@ -159,4 +160,48 @@ fn the_placeholders_on_the_root_partition_are_not_taken_for_the_boot_partition()
     assert!(findings().contains("no line that starts"), "{}", findings());
     write("bootfs/user-data", "bootcmd: [sh /boot/firmware/latido/install.sh cloud-init]\n");
     assert!(!findings().contains("no line that starts"), "{}", findings());
+}
+
+#[test]
+fn the_command_line_is_where_config_txt_says() {
+    for (config, path) in [
+        ("", "cmdline.txt"),
+        ("os_prefix=current/\n[tryboot]\nos_prefix=new/\n[all]\n", "current/cmdline.txt"),
+        ("os_prefix=a-\ncmdline=old\ncmdline=line # the new one", "a-line"),
+        ("os_prefix=current/\ncmdline=/top.txt", "top.txt"),
+        ("#os_prefix=current/\ncmdline=../../etc/passwd", "cmdline.txt"),
+    ] {
+        assert_eq!(cmdline_path(config), path, "{config}");
+    }
+    let mut card = TestCard::new();
+    card.boot.insert(CONFIG_TXT, "os_prefix=current/");
+    assert!(card.findings(FindingLevel::Note).contains("not seen: current/cmdline.txt"));
+}
+
+#[test]
+fn a_card_from_an_old_imager_is_recognised() {
+    let mut card = TestCard::new();
+    card.boot.remove("userconf.txt");
+    assert!(!card.findings(FindingLevel::Warning).contains("Imager 2"));
+    card.boot.insert(USER_DATA, "#cloud-config\n\n#hostname: raspberrypi\n");
+    assert!(card.findings(FindingLevel::Warning).contains("Imager 2"));
+}
+
+#[test]
+fn a_pi_5_needs_a_program_for_its_pages() {
+    for (address, is_loaded) in [(0x1_1000, false), (0x1_0000, true)] {
+        // The header of a 32-bit ARM program, and its only segment.
+        let words = [0x28_0002, 1, 0, 52, 0, 0, 0x20_0034, 1, 0, 1, 0, address, 0, 84, 84, 5, 4096];
+        let head = b"\x7fELF\x01\x01\x01\0\0\0\0\0\0\0\0\0".iter().copied();
+        let mut card = TestCard::new();
+        card.folder.programs[0].1 =
+            head.chain(words.into_iter().flat_map(u32::to_le_bytes)).collect();
+        card.board = "not known";
+        card.boot.insert("kernel_2712.img", "");
+        let findings = card.findings(FindingLevel::Warning);
+        assert_eq!(
+            (findings.is_empty(), findings.contains("a Pi 5 cannot")),
+            (is_loaded, !is_loaded)
+        );
+    }
 }

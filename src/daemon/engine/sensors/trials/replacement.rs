@@ -38,7 +38,8 @@ impl ReplacementHold {
             }
             // The core drops the observation when the group runs, so it is made again afterwards.
             let holds = self.untried.contains(name)
-                && trial.config.prefer.last() != Some(&self.me)
+                // Only an earlier switchover can send the group to the node that it prefers least.
+                && (trial.config.prefer.last() != Some(&self.me) || group.is_none_or(|it| it.pinned))
                 && group.is_none_or(|it| it.local != Phase::Running);
             let reasons = holds.then(Message::default).into_iter().collect();
             let what = (Observation::Replacement, Observer::Resources);
