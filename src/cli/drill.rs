@@ -59,7 +59,8 @@ pub(super) struct DrillArgs {
     /// Also run this destructive step; can be repeated.
     #[arg(long, value_name = "STEP", value_enum)]
     yes_really: Vec<Disruption>,
-    /// Include manual steps: prompts you to pull each cable and press the panel button.
+    /// Include manual steps: prompts you to pull each cable, press the panel button, and reboot and
+    /// unplug the other node. Ends with a summary for a report.
     #[arg(long)]
     hands: bool,
     /// Maximum time to wait for each action.
@@ -115,11 +116,13 @@ const READ_ONLY_STEPS: [DrillStep; 5] = [
     ("fence", read_only_steps::fence),
 ];
 /// The steps that move groups, and therefore require a healthy pair.
-const DISRUPTIVE_STEPS: [DrillStep; 5] = [
+const DISRUPTIVE_STEPS: [DrillStep; 7] = [
     ("switchover", disruptive_steps::switchover),
     ("engine", disruptive_steps::engine),
     ("cables", manual_steps::cables),
     ("panel", manual_steps::panel),
+    ("reboot", manual_steps::reboot),
+    ("replug", manual_steps::replug),
     ("power", disruptive_steps::power),
 ];
 
@@ -177,6 +180,9 @@ pub(super) fn run(args: &DrillArgs) -> ExitCode {
         drill.note(&mut done, "reset", outcome.clone());
     }
     drill.conclude(&report.node, &done);
+    if args.hands && !args.json {
+        let _ = write!(std::io::stdout(), "{}", manual_steps::hardware_report(&done));
+    }
     let mut failed = any_failed(&done);
     if let Ok(bound) = last {
         // If the watchdog works, `wait_for_reset` does not return.
@@ -214,8 +220,12 @@ impl Drill {
     }
 
     /// Polls the daemon until `poll` returns a value; tolerates engine restarts.
-    fn until<T>(&self, mut poll: impl FnMut(&Report) -> Option<T>) -> Option<T> {
-        let deadline = Instant::now() + self.timeout();
+    fn until<T>(&self, poll: impl FnMut(&Report) -> Option<T>) -> Option<T> {
+        self.within(self.timeout(), poll)
+    }
+
+    fn within<T>(&self, time: Duration, mut poll: impl FnMut(&Report) -> Option<T>) -> Option<T> {
+        let deadline = Instant::now() + time;
         loop {
             if let Some(found) = status(&self.args.place).ok().as_ref().and_then(&mut poll) {
                 return Some(found);

@@ -1,11 +1,15 @@
-//! Drill steps that need a person at the machines: cables, LEDs and the button.
+//! Drill steps that need a person at the machines: cables, the button, and restarts.
 use super::disruptive_steps::{moved, restore};
-use super::{Drill, DrillOutcome};
+use super::{Drill, DrillOutcome, DrillResults, line};
+use latido_api::Order;
 use latido_api::report::Report;
 use latido_config::{Medium, NodeConfig, ResourceSpec};
 use latido_core::io::{LinkState, NodeState};
+use std::time::Instant;
 
 const HANDS: &str = "manual step; requires --hands";
+/// A boot may take this many times `--wait`.
+const BOOT_WAITS: u32 = 5;
 
 /// Prompts the administrator to pull and reconnect each cable. The cable's link must go down, with
 /// no other effect.
@@ -119,4 +123,71 @@ pub(super) fn panel(drill: &Drill, report: &Report) -> DrillOutcome {
         Ok(()) => DrillOutcome::Passed(format!("{moved}, once, and back")),
         Err(why) => DrillOutcome::failed(why, "see `latido status` and the log"),
     }
+}
+
+/// Prompts for a reboot of the other node.
+pub(super) fn reboot(drill: &Drill, report: &Report) -> DrillOutcome {
+    restart(drill, report, ("run `sudo reboot` on", "Wait for its boot"))
+}
+
+/// Prompts for a power cycle of the other node.
+pub(super) fn replug(drill: &Drill, report: &Report) -> DrillOutcome {
+    restart(drill, report, ("unplug the power of", "Wait ten seconds, and plug it in again"))
+}
+
+/// Tests that the other node boots while its cables are attached to this running one. A serial
+/// cable can feed a board that is off enough current to keep it from starting.
+fn restart(drill: &Drill, report: &Report, (action, then): (&str, &str)) -> DrillOutcome {
+    let peer = report.nodes.iter().find(|node| !node.me).filter(|_| drill.args.hands);
+    let Some(peer) = peer else { return DrillOutcome::LeftOut(HANDS.into()) };
+    let (node, wait) = (&peer.name, drill.args.wait);
+    let links = Vec::from_iter(peer.links.iter().filter(|it| it.state == LinkState::Up));
+    let links = Vec::from_iter(links.iter().map(|link| link.name.as_str()));
+    let look = |now: &Report| now.nodes.iter().find(|it| it.name == *node).cloned();
+    let see_status = |why: String| (why, "see `latido status` and the log");
+    let test = || {
+        let theirs = report.groups.iter().filter(|group| group.owner.as_ref() == Some(node));
+        let theirs = Vec::from_iter(theirs.map(|group| group.name.clone()));
+        if !theirs.is_empty() {
+            drill.order(Order::Takeover, &theirs).map_err(see_status)?;
+        }
+        drill.ask(&format!("{action} {node}, and leave its other cables (within {wait} s)"));
+        if drill.until(|now| look(now).filter(|it| !it.is_heard())).is_none() {
+            restore(drill, report, &drill.settled().map_err(see_status)?).map_err(see_status)?;
+            return Err((format!("{node} is still running after {wait} s"), "repeat the drill"));
+        }
+        drill.ask(&format!("{node} is off. {then}"));
+        let off = Instant::now();
+        let is_back =
+            drill.within(BOOT_WAITS * drill.timeout(), |now| look(now).filter(|it| it.is_heard()));
+        let seconds = off.elapsed().as_secs();
+        is_back.ok_or((
+            format!("{node} has not come back after {seconds} s"),
+            "if it boots without the serial cable, see docs/cables.md; else enable Latido there",
+        ))?;
+        let has_links = drill.until(|now| links.iter().all(|it| carries(now, it)).then_some(()));
+        has_links.ok_or_else(|| see_status(format!("{node} is back, but a link is not")))?;
+        restore(drill, report, &drill.settled().map_err(see_status)?).map_err(see_status)?;
+        Ok(format!("{node} was back after {seconds} s, with {}", links.join(", ")))
+    };
+    test().map_or_else(|(why, fix)| DrillOutcome::failed(why, fix), DrillOutcome::Passed)
+}
+
+/// The machine and the results, to be pasted into a report.
+pub(super) fn hardware_report(done: &DrillResults) -> String {
+    let model = latido_inspect::board::detect("/".as_ref()).0;
+    let system = std::fs::read_to_string("/etc/os-release").unwrap_or_default();
+    let system = system.lines().find_map(|line| line.strip_prefix("PRETTY_NAME="));
+    let kernel = rustix::system::uname();
+    format!(
+        "\nFor a report on this hardware, copy these lines. They name your nodes and groups.\n\n\
+         ```text\nlatido {} for {}\nboard:  {}\nsystem: {}\nkernel: {} {}\n\n{}```\n",
+        env!("CARGO_PKG_VERSION"),
+        std::env::consts::ARCH,
+        model.as_deref().unwrap_or("unknown"),
+        system.unwrap_or("unknown").trim_matches('"'),
+        kernel.release().to_string_lossy(),
+        kernel.machine().to_string_lossy(),
+        String::from_iter(done.iter().map(|(name, outcome)| line(name, outcome)))
+    )
 }

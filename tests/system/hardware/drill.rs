@@ -90,7 +90,7 @@ fn an_unhealthy_pair_is_reported_and_left_unchanged() {
 }
 
 #[test]
-fn the_manual_drill_prompts_for_cables_and_the_button() {
+fn the_manual_drill_prompts_for_cables_the_button_and_restarts() {
     let scene = pair("");
     // Only the drill reads this: the pin does not exist, and the test simulates the button.
     scene.toml(&format!("{PAIR}[panel]\nbutton = \"gpiochip9:1\"\n"));
@@ -113,9 +113,20 @@ fn the_manual_drill_prompts_for_cables_and_the_button() {
     said("hold this node's button");
     // The drill moves the group back so quickly that this command may see that and report it.
     let _ = scene.latido("pi", &["standby", "--group", "web"]);
-    let text = said("left out\n");
-    for line in ["passed    cables", "passed    panel"] {
-        assert!(text.contains(line), "{text}");
+    for (request, reply) in
+        [("`sudo reboot` on laptop", "its boot"), ("power of laptop", "ten sec")]
+    {
+        said(request);
+        scene.cut_power("laptop");
+        said(reply);
+        scene.boot("laptop");
+    }
+    let text = said("\n```\n");
+    let (_, report) = text.split_once("```text\nlatido ").expect("a report");
+    for line in
+        ["kernel: ", "passed    cables", "passed    panel", "passed    reboot", "passed    replug"]
+    {
+        assert!(report.contains(line), "{text}");
     }
     assert!(text.contains(" 0 failed"), "{text}");
     scene.settled("web", "pi");
