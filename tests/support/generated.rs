@@ -15,6 +15,16 @@ pub fn assert_generated(page: &str, source: &str, text: &str) {
     let (head, rest) = old.split_once(&start).unwrap_or_else(|| panic!("{page} lacks {start}"));
     let (_, tail) = rest.split_once(END).unwrap_or_else(|| panic!("{page} lacks {END}"));
     let new = format!("{head}{start}\n\n{}\n\n{END}{tail}", text.trim());
+    assert_generated_file(page, source, &new);
+}
+
+/// Like [`assert_generated`], for a whole file.
+///
+/// # Panics
+/// If the file has another text.
+pub fn assert_generated_file(page: &str, source: &str, new: &str) {
+    let path = repository(page);
+    let old = std::fs::read_to_string(&path).unwrap_or_default();
     if new == old {
         return;
     }

@@ -12,7 +12,7 @@ mod temp_dir;
 mod time_zone;
 mod wait;
 
-pub use generated::assert_generated;
+pub use generated::{assert_generated, assert_generated_file};
 pub use landlock::remove_landlock;
 pub use mounts::{on_own_disk, with_own_mounts};
 pub use script::write_script;

@@ -4,6 +4,7 @@
 //! system in its own namespaces ([`machine`]); the host is not modified.
 mod adopt;
 mod apply;
+mod automation;
 mod cables;
 mod cards;
 mod containers;
@@ -184,7 +185,7 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
     // After an upgrade the old version keeps running until it is restarted.
     let main = pi.unit("MainPID");
     let said = install(&pi);
-    assert!(said.contains("keeps running until you run: systemctl restart latido"), "{said}");
+    assert!(said.contains("keeps running until you run: latido upgrade"), "{said}");
     assert!(pi.has(ADDRESS) && pi.unit("MainPID") == main);
     pi.does("systemctl reload latido");
     pi.does("systemctl restart latido");

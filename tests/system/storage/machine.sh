@@ -46,7 +46,7 @@ serve </dev/tty1 &
 mkdir /run/units /run/generators
 cd /lib/systemd/system
 cp -a nfs* rpc* proc-fs-nfsd.mount ?mbd.service postgresql*.service postfix*.service \
-    dovecot.service \
+    dovecot.service nginx.service mosquitto.service \
     systemd-journald.* systemd-journald-dev-log.socket \
     basic.target network*.target nss-lookup.target /run/units
 printf '[Unit]\nWants=systemd-journald.service systemd-journald-dev-log.socket\n' \

@@ -70,8 +70,8 @@ impl Recipe {
     pub(super) fn follow(page: &Page, paths: &[&str]) -> Recipe {
         let mut files = vec![("/writer.pl", WRITER)];
         files.extend(paths.iter().map(|path| (*path, page.block(&format!("`{path}`:")))));
-        let script = "for state in nfs samba; do
-            cp -a /var/lib/$state /card/; mount --bind /card/$state /var/lib/$state; done";
+        // An overlay cannot rename the directories of its lower layer.
+        let script = "for dir in /var/lib/nfs /var/lib/samba; do mv $dir /own; mv /own $dir; done";
         let kit = Kit { files: &files, script, systemd: true, third: true, ..without_witness() };
         let site = pair(&kit);
         site.both(&page.commands("Disable these services at boot"));

@@ -1,10 +1,11 @@
-//! The key reference of docs/configuration.md. It is generated from `keys.toml`, whose keys and
-//! defaults must be those of the parser.
+//! The key reference of docs/configuration.md, and the JSON Schema. They are generated from
+//! `keys.toml`, whose keys and defaults must be those of the parser.
 use super::{balance, checks, group, monitor, per_node, table, tracking, witness};
 use crate::diagnostic::Diagnostics;
 use crate::monitor::keywords::{self, GLOBAL, OWN_GLOBAL, PERIOD};
 use crate::{KeyRing, NodeConfig, Protocol};
 use serde::Deserialize;
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use toml::de::DeTable;
@@ -111,6 +112,88 @@ fn load(sample: &str, entry: &str) -> Result<NodeConfig, String> {
     let file = report.file(path, &text);
     let config = super::load_text(path, (file, &text), Some("pi"), KeyRing::Elsewhere, &mut report);
     config.ok_or_else(|| report.finish().iter().map(ToString::to_string).collect())
+}
+
+/// The keys whose values are tables, or lists of tables: a list, its key, and the list of those.
+const NESTED: [(&str, &str, &str); 11] = [
+    ("[[group]]", "resources", "resource"),
+    ("[[group]]", "track", "track"),
+    ("[[group]]", "notify", "notify program"),
+    ("resource", "check", "check"),
+    ("[[balance]]", "servers", "real server"),
+    ("[[balance]]", "fallback", "real server"),
+    ("[[balance]]", "check", "check"),
+    ("real server", "check", "check"),
+    ("[[watch]]", "service", "[[watch]]"),
+    ("[[watch]]", "period", "period"),
+    ("[[watch]]", "check", "check"),
+];
+
+/// Markdown without the targets of its links.
+fn without_links(text: &str) -> String {
+    let mut parts = text.split("](");
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        plain.remove(plain.rfind('[').expect("a link's text"));
+        plain += part.split_once(')').expect("a link's end").1;
+    }
+    plain
+}
+
+/// The JSON Schema of `latido.toml`. It knows the keys; only `latido check` judges their values.
+fn schema() -> Value {
+    let (sections, mut tables) = (sections(), serde_json::Map::new());
+    let name = |list: &str| list.trim_matches(['[', ']']).replace(' ', "_");
+    let reference = |list: &str| json!({ "$ref": format!("#/definitions/{}", name(list)) });
+    let properties = |list: &str| {
+        let own = |it: &&KeySection| it.list == list || list == "track" && it.list == "check";
+        let mut all = serde_json::Map::new();
+        for [names, default, meaning] in sections.iter().filter(own).flat_map(|it| &it.keys) {
+            let default = if default.is_empty() { "none" } else { default };
+            let text = without_links(&format!("{meaning}. Default: {default}"));
+            for key in names.split(' ') {
+                let mut entry = json!({ "description": text });
+                if let Some((.., inner)) = NESTED.iter().find(|it| (it.0, it.1) == (list, key)) {
+                    entry["allOf"] = json!([reference(inner)]);
+                }
+                all.entry(key).or_insert(entry);
+            }
+        }
+        all
+    };
+    let mut top = properties("top");
+    top.insert("environment".into(), json!({ "type": "object" }));
+    for list in accepted().into_keys().filter(|it| !["top", "witness.toml", "[etcd]"].contains(it))
+    {
+        let mut table = json!({ "properties": properties(list), "items": reference(list) });
+        let known = json!({ "propertyNames": { "enum": Vec::from_iter(properties(list).keys()) } });
+        match list {
+            // An agent's other keys are its parameters.
+            "resource" => table["anyOf"] = json!([known, { "required": ["ocf"] }]),
+            _ => table["additionalProperties"] = false.into(),
+        }
+        tables.insert(name(list), table);
+        if list.starts_with('[') {
+            let kind = if list.starts_with("[[") { "array" } else { "object" };
+            top.insert(name(list), json!({ "type": kind, "allOf": [reference(list)] }));
+        }
+    }
+    assert_eq!(BTreeSet::from_iter(top.keys().map(String::as_str)), table::TOP.into());
+    json!({
+        "$schema": "http://json-schema.org/draft-07/schema#",
+        "$comment": "Generated from src/base/config/latido/keys.toml. Do not edit.",
+        "title": "latido.toml",
+        "type": "object",
+        "properties": top,
+        "additionalProperties": false,
+        "definitions": tables,
+    })
+}
+
+#[test]
+fn the_generated_schema_is_current() {
+    let (path, source) = ("packaging/latido.schema.json", "src/base/config/latido/keys.toml");
+    latido_testing::assert_generated_file(path, source, &format!("{:#}\n", schema()));
 }
 
 #[test]

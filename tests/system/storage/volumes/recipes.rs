@@ -121,3 +121,27 @@ fn no_queued_mail_is_lost() {
     assert!(site.does(THIRD, read).contains("Subject: mail"));
     capture.assert_private();
 }
+
+#[test]
+fn an_office_keeps_its_names_its_page_and_a_retained_message() {
+    let page = Page::read("docs/office.md");
+    let script = "mv /var/lib/mosquitto /own; mv /own /var/lib/mosquitto";
+    let mut site = pair(&Kit { script, systemd: true, third: true, ..without_witness() });
+    let as_root = |after| format!("sudo() {{ \"$@\"; }}; apt() {{ :; }}\n{}", page.commands(after));
+    site.both(&as_root("## Prepare the nodes"));
+    site.does(0, &as_root("Add a user"));
+    let group = page.block("## Configure the group");
+    set_resources(&site, &group.replace(r#"{ laptop = "enp0s25", pi = "eth0" }"#, "'eth0'"));
+    site.does(0, &page.commands("Create the volume"));
+    until_state(&site, 1, "in-sync");
+    site.does(THIRD, &page.commands("Publish a message"));
+    site.does(
+        0,
+        "cd /var/lib/mosquitto; until grep -q closed mosquitto.db; do sleep 1; done; sync .",
+    );
+    let from = site.log(1).len();
+    site.cut_power(0);
+    site.logged(1, from, RUNS);
+    let said = site.does(THIRD, &page.commands("answers all three"));
+    assert!(said.starts_with("192.168.0.20\nHTTP/1.1 200") && said.ends_with("closed"), "{said}");
+}
