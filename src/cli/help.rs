@@ -9,15 +9,16 @@ macro_rules! pages {
 
 /// Each page's name and text. docs/commands.md is left out, because `--help` has its text.
 const PAGES: &[(&str, &str)] = pages! {
-    "addresses" "adopt" "agents" "backup" "balance" "balance-recipes" "cables" "checks"
-    "configuration" "connections" "containers" "copies" "data" "ddns" "disks" "dns-dhcp" "drbd"
-    "drills" "explain" "fencing" "fleet" "from-heartbeat" "from-keepalived" "from-ldirectord"
-    "from-mon" "from-pacemaker" "gate" "hardware" "hardware-tests" "health" "history" "hooks"
-    "how-it-works" "keys" "link-test" "links" "mail" "metrics" "mon" "nfs" "nodes" "notifications"
-    "page" "performance" "pi-hole" "placement" "postgresql" "proof" "protocol" "questions"
-    "raspberry-pi" "recipes" "replace-node" "rules" "samba" "service-files" "services" "setup"
-    "sync" "tracking" "troubleshooting" "tuning" "tutorial" "tutorial.es" "uninstall" "upgrade"
-    "uplink" "vaultwarden" "volumes" "web-uploads" "witness" "witness-board"
+    "addresses" "adopt" "agents" "automation" "backup" "balance" "balance-recipes" "by-hand"
+    "cables" "channels" "checks" "concepts" "configuration" "connections" "containers" "copies"
+    "data" "ddns" "disks" "dns-dhcp" "drbd" "drills" "explain" "fencing" "fleet" "from-heartbeat"
+    "from-keepalived" "from-ldirectord" "from-mon" "from-pacemaker" "gate" "hardware"
+    "hardware-tests" "health" "history" "hooks" "how-it-works" "images" "keys" "link-test" "links"
+    "mail" "metrics" "mon" "moving" "nfs" "nodes" "notifications" "office" "page" "performance"
+    "pi-hole" "placement" "postgresql" "proof" "protocol" "questions" "raspberry-pi" "recipes"
+    "replace-node" "rules" "samba" "service-files" "services" "setup" "sync" "tracking"
+    "troubleshooting" "tuning" "tutorial" "tutorial.es" "uninstall" "upgrade" "upgrade-notes"
+    "uplink" "vaultwarden" "volumes" "web-uploads" "witness" "witness-board" "witness-by-hand"
 };
 
 const AFTER: &str = "\
