@@ -1,4 +1,5 @@
-//! The CPU time of each interface, at a usual size and at ten times that.
+//! The CPU time of each interface, at a usual size and at ten times that:
+//! `benches/figures interfaces`.
 use crate::web::scene::{curl, pair, until};
 use crate::world::{Config, NODES, Scene, daemon_program};
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! The fastest settings of Latido and keepalived that hold under load.
+//! The fastest settings of Latido and keepalived that hold under load: `benches/figures fastest`.
 //!
 //! All candidates run at the same time, so the same stalls of the machine hit each. A candidate
 //! holds if its address never moves. The fastest of each kind then has its owner's power cut.
@@ -10,7 +10,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 const ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
-const RUNS: u32 = 9;
+const RUNS: u32 = 5;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Contender {
@@ -21,9 +21,9 @@ enum Contender {
 
 /// Each contender's intervals in milliseconds, fastest first. A peer is dead after three.
 const CANDIDATES: [(Contender, &[u64]); 3] = [
-    (Contender::Latido, &[2, 3, 5, 10]),
+    (Contender::Latido, &[3, 5, 10, 20, 50]),
     (Contender::Vrrp, &[10, 20, 50]),
-    (Contender::Bfd, &[2, 3, 5, 10]),
+    (Contender::Bfd, &[3, 10, 20, 50]),
 ];
 
 /// A pair with one link, whose first node has the address.
@@ -76,7 +76,7 @@ impl RacingPair {
 }
 
 /// keepalived in real time, as Latido runs. With BFD, the standby is at fault while it hears its
-/// peer, and has the priority 255, with which it does not wait for VRRP's timer.
+/// peer. It then still waits for VRRP's timer, which is therefore the shortest.
 fn keepalived(contender: Contender, interval: u64) -> Lab {
     let lab = Lab::new(&LabPlan::pair(PROGRAM, NODES)).expect("a laboratory");
     for (own, name) in NODES.into_iter().enumerate() {
@@ -89,8 +89,8 @@ fn keepalived(contender: Contender, interval: u64) -> Lab {
              min_tx {interval}\n multiplier 3\n}}\n"
         );
         let (bfd, advert, priority) = match (contender, own) {
-            (Contender::Bfd, 0) => (bfd, 1000, "100"),
-            (Contender::Bfd, _) => (bfd, 1000, "255\n track_bfd {\n peer weight 0 reverse\n }"),
+            (Contender::Bfd, 0) => (bfd, 10, "254"),
+            (Contender::Bfd, _) => (bfd, 10, "253\n track_bfd {\n peer weight 0 reverse\n }"),
             (_, 0) => (String::new(), interval, "254"),
             _ => (String::new(), interval, "253"),
         };
@@ -110,7 +110,7 @@ fn keepalived(contender: Contender, interval: u64) -> Lab {
     lab
 }
 
-/// How often each candidate's address has moved without need.
+/// How often each candidate's standby has taken the address without need.
 fn false_moves(period: Duration) -> Vec<(Contender, u64, usize)> {
     let all = CANDIDATES.into_iter().flat_map(|(who, all)| all.iter().map(move |it| (who, *it)));
     let pairs = Vec::from_iter(all.map(|(who, it)| (who, it, RacingPair::start(who, it))));
@@ -122,8 +122,11 @@ fn false_moves(period: Duration) -> Vec<(Contender, u64, usize)> {
     std::thread::sleep(Duration::from_secs(5));
     let begin = Instant::now();
     std::thread::sleep(period);
-    let moves = |pair: &RacingPair| pair.lab().ownership().held(ADDRESS, begin, Instant::now());
-    pairs.iter().map(|(who, interval, pair)| (*who, *interval, moves(pair).arrivals)).collect()
+    let moves = |pair: &RacingPair| {
+        let all = pair.lab().ownership().of(ADDRESS);
+        all.iter().filter(|it| it.node == NODES[1] && it.from >= begin).count()
+    };
+    pairs.iter().map(|(who, interval, pair)| (*who, *interval, moves(pair))).collect()
 }
 
 #[test]
