@@ -109,7 +109,11 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
     let groups: Vec<ReportRow> = groups.filter(|one| one.found.ratio().is_some()).collect();
     let gaps = archives.last().map(|it| history.gaps(it)).unwrap_or_default();
     let services = found.places.iter().flat_map(|it| services(it, span)).map(|row| {
-        let gaps = Vec::from_iter(gaps.iter().map(|it| it.within(row.found.known)));
+        // An outage in a gap was seen by a node whose history this one does not have.
+        let was_watched =
+            |gap: &Span| row.found.outages.iter().any(|it| it.span.within(*gap).seconds() > 0.0);
+        let gaps = gaps.iter().filter(|it| !was_watched(it));
+        let gaps = Vec::from_iter(gaps.map(|it| it.within(row.found.known)));
         ReportRow { found: row.found.not_knowing(gaps), ..row }
     });
     let services = Vec::from_iter(services);
