@@ -142,6 +142,7 @@ pub struct ConfigReport {
     /// Whether the configuration is in Heartbeat's format.
     pub heartbeat: bool,
     /// Whether it has watches, also while their companion reports nothing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub watches: bool,
 }
 

@@ -161,7 +161,8 @@ fn a_test_of_a_link_is_answered_and_never_taken_for_the_node() {
     let heard = Body::decode(&text).unwrap().heard;
     assert!(heard.iter().any(|it| it.incarnation == Incarnation(4711) && it.sequence == 5));
     assert_eq!(pair[0].cx().peers.get(node(1)).incarnation(), Some(Incarnation(78)), "{events:?}");
-    // Without the flag, the same frame counts as a restarted daemon.
+    // Without the flag, the same frame counts as a restarted daemon, once the known one is silent.
+    let at = at + pair[0].cx().config.interval.times(3);
     pair[0].handle(at, Input::Frame { link: LINK, bytes: &newcomer });
     assert_eq!(pair[0].cx().peers.get(node(1)).incarnation(), Some(Incarnation(4711)));
 }

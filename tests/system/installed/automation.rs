@@ -35,7 +35,8 @@ schema, count = json.load(open(sys.argv[1])), 0
 jsonschema.Draft7Validator.check_schema(schema)
 for path in sys.argv[2:]:
     for block in re.findall(r"^```toml\n(.*?)^```", open(path).read(), re.S | re.M):
-        file = tomllib.loads(f"resources = [{block}]" if block.startswith("{") else block)
+        block = f"resources = [{block}]" if block.startswith("{") else block
+        file = tomllib.loads(block)
         if {"name", "etcd"} & set(file):
             continue  # witness.toml
         file = {"notify": [file]} if "template" in file else file

@@ -100,7 +100,7 @@ pub(crate) fn start(
     drop(known);
     facts.owner_checks.restore(&file.saved().owner_only, facts);
     // Before the first heartbeat.
-    let mut replacement = ReplacementHold::load(state_dir, me);
+    let mut replacement = ReplacementHold::load(state_dir);
     replacement.follow(&groups, None, facts);
     let mut trials = TrialThread {
         config: config.clone(),

@@ -11,17 +11,16 @@ use latido_node::run_dir::REPLACEMENT_FILE;
 use std::path::Path;
 
 pub(super) struct ReplacementHold {
-    me: usize,
     file: StateFile<String>,
     /// The groups that the file lists.
     untried: Vec<String>,
 }
 
 impl ReplacementHold {
-    pub(super) fn load(state_dir: &Path, me: usize) -> ReplacementHold {
+    pub(super) fn load(state_dir: &Path) -> ReplacementHold {
         let file = StateFile::text(state_dir.join(REPLACEMENT_FILE), 0o644, Durability::PowerCut);
         let untried = file.load().unwrap_or_default().lines().map(str::to_owned).collect();
-        ReplacementHold { me, file, untried }
+        ReplacementHold { file, untried }
     }
 
     pub(super) fn follow(&mut self, trials: &[GroupTrial], status: Option<&Report>, facts: &Facts) {
@@ -37,10 +36,8 @@ impl ReplacementHold {
                 let _ = self.file.write(&self.untried.join("\n"));
             }
             // The core drops the observation when the group runs, so it is made again afterwards.
-            let holds = self.untried.contains(name)
-                // Only an earlier switchover can send the group to the node that it prefers least.
-                && (trial.config.prefer.last() != Some(&self.me) || group.is_none_or(|it| it.pinned))
-                && group.is_none_or(|it| it.local != Phase::Running);
+            let holds =
+                self.untried.contains(name) && group.is_none_or(|it| it.local != Phase::Running);
             let reasons = holds.then(Message::default).into_iter().collect();
             let what = (Observation::Replacement, Observer::Resources);
             facts.obstacles.set(trial.index, what, reasons);
