@@ -71,6 +71,15 @@ struct Echo {
     links: LinkSet,
 }
 
+impl Echo {
+    /// Whether its frame was sent less than `dead` ago.
+    fn is_timely(&self, check: &FreshnessCheck) -> bool {
+        // The age was measured by the peer's clock, which may differ from ours by 2 %.
+        let slack = check.dead + self.age.ratio(2, 98);
+        check.now.since(Instant::from_micros(self.sequence) + self.age) <= slack
+    }
+}
+
 /// The state of another voter, as known to this node.
 #[derive(Clone, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
@@ -210,11 +219,7 @@ impl Peer {
             age: Duration::from_micros(heard.age),
             links: heard.links,
         });
-        // The age was measured by the peer's clock, which may differ from ours by 2 %.
-        let timely = echo.is_some_and(|echo| {
-            let slack = check.dead + echo.age.ratio(2, 98);
-            check.now.since(Instant::from_micros(echo.sequence) + echo.age) <= slack
-        });
+        let timely = echo.is_some_and(|echo| echo.is_timely(check));
         let old = self.replaced.iter_mut().find(|old| old.incarnation == header.incarnation);
         if let Some(old) = old {
             // After `dead`, all frames that the old incarnation sent before it ended have arrived.

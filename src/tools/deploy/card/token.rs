@@ -15,9 +15,10 @@ use std::path::{Path, PathBuf};
 const AUTHORIZED_KEYS: &str = "/root/.ssh/authorized_keys";
 /// Prints the day on which a token expires.
 const IN_30_DAYS: &str = "date -d @$(($(date +%s) + 30 * 86400)) +%Y%m%d";
-/// Prints the package of a unit's program, `$1`, or else of the program `$0`. The unit itself may be
-/// in another one, such as `nginx-common`.
-const PACKAGE_OF: &str = r#"path=$(systemctl show -p ExecStart --value -- "${1:-none}" | cut -d' ' -f2)
+/// Prints the package of a unit's program, `$1`, or else of the program `$0`. The unit itself may
+/// be in another one, such as `nginx-common`.
+const PACKAGE_OF: &str = r#"
+    path=$(systemctl show -p ExecStart --value -- "${1:-none}" | cut -d' ' -f2)
     path=${path#path=}; name=$(dpkg-query -S -- "${path:-$0}") && name=${name%%:*} &&
     [ "$(dpkg-query -Wf '${Essential}' "$name")" != yes ] && echo "$name""#;
 const BY_LOGIN: &str = "Or log in on the new machine, and replace it with `latido pair`";
