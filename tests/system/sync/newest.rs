@@ -1,6 +1,7 @@
 //! Tests that a group runs on the newest complete copy of its files, and no last copy is destroyed.
 use super::scene::{Files, owner, sync_of};
 use crate::world::{NODES, group_of, run};
+use rustix::process::Signal;
 use std::fs;
 
 fn photo(number: usize) -> String {
@@ -31,6 +32,15 @@ fn first_owner(files: &Files) -> &'static str {
     files.scene.wait("the group to start", || NODES.into_iter().find(runs))
 }
 
+/// Waits until the owner's generation record has a write that its peer lacks. A power cut before
+/// that leaves the write as a conflict copy.
+fn until_recorded(files: &Files, owner: &str) {
+    files.scene.wait_status(owner, "its peer is behind", |status| {
+        let mut copies = group_of(status, "ftp")?["copies"].as_array()?.iter();
+        copies.any(|copy| copy["relation"] == "older").then_some(())
+    });
+}
+
 /// Simulates a week in which pi dies on Monday, and laptop serves until the power fails on Friday.
 fn after_a_week(more: &str) -> Files {
     let files = Files::strangers_with("manual", more);
@@ -41,6 +51,7 @@ fn after_a_week(more: &str) -> Files {
     files.cut("pi");
     files.scene.settled("ftp", "laptop");
     files.upload("prices", "friday\n");
+    until_recorded(&files, "laptop");
     files.cut("laptop");
     files
 }
@@ -53,6 +64,27 @@ fn after_a_blackout_the_newest_files_are_served() {
     for node in NODES {
         files.has(node, "incoming/prices", Some("friday\n"));
         assert_eq!(files.kept(node), []);
+    }
+}
+
+#[test]
+fn a_write_in_the_moment_of_a_blackout_is_served_or_kept_and_reported() {
+    let files = Files::strangers_with("manual", "");
+    files.set_up();
+    files.upload("prices", "monday\n");
+    files.has("laptop", "incoming/prices", Some("monday\n"));
+    files.settled("pi");
+    files.cut("pi");
+    files.scene.settled("ftp", "laptop");
+    // As if it waited for a slow disk.
+    files.scene.lab.node("laptop").signal(files.companion("laptop"), Signal::STOP).expect("sent");
+    files.upload("prices", "friday\n");
+    files.cut("laptop");
+    files.boot_together(&NODES);
+    let owner = files.calm();
+    if fs::read_to_string(files.disk(owner, "incoming/prices")).expect("read") != "friday\n" {
+        assert_eq!(files.saved_texts("laptop"), ["friday\n"]);
+        NODES.iter().for_each(|node| files.has_problem(node, "conflict"));
     }
 }
 
@@ -103,10 +135,7 @@ fn a_week_of_uploads_beats_a_start_up_note() {
     files.cut("laptop");
     // They appear at once, and so reach the record with the write that the status shows.
     files.run("pi", &["sh", "-ec", "cd /srv; mkdir week; seq 30 | split -l1 - week/; mv week ftp"]);
-    files.scene.wait_status("pi", "laptop is behind", |status| {
-        let mut copies = group_of(status, "ftp")?["copies"].as_array()?.iter();
-        copies.any(|copy| copy["relation"] == "older").then_some(())
-    });
+    until_recorded(&files, "pi");
     files.cut("pi");
     files.serve_when_unsure();
     files.boot("laptop");
@@ -188,10 +217,7 @@ fn an_old_disk_loses_against_a_standby_that_lacks_the_last_write() {
     files.settled("pi");
     files.block("pi", true);
     files.write("pi", "unsent", "");
-    files.scene.wait_status("pi", "laptop is behind", |status| {
-        let mut copies = group_of(status, "ftp")?["copies"].as_array()?.iter();
-        copies.any(|copy| copy["relation"] == "older").then_some(())
-    });
+    until_recorded(&files, "pi");
     files.run("pi", &["mount", "--bind", "/srv/backup", "/srv/ftp"]);
     files.block("pi", false);
     files.scene.settled("ftp", "laptop");
