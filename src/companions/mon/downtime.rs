@@ -1,5 +1,5 @@
 //! The downtime of each service, for `latido report`.
-use super::ledger::{Ledger, LedgerItem, PRUNED_UNTIL};
+use super::ledger::{Ledger, LedgerItem, PRUNED_UNTIL, STOPPED, UNWATCHED};
 use latido_api::history::{Availability, Outage, Span};
 use std::path::Path;
 
@@ -41,10 +41,21 @@ pub(super) fn count(ledger: &Ledger, wanted: Span) -> Vec<(String, Availability)
                 });
             }
         }
-        all.push((
-            name.replace(' ', "/"),
-            Availability { known, outages, ..Availability::default() },
-        ));
+        let watch = format!("watch {}", name.split_once(' ').unwrap_or_default().0);
+        let gaps = [&watch, STOPPED].into_iter().flat_map(|key| unwatched(ledger, key));
+        let found = Availability { known, outages, ..Availability::default() };
+        all.push((name.replace(' ', "/"), found.not_knowing(gaps.map(|it| it.within(known)))));
     }
     all
+}
+
+/// The times in which the flag `key` has stopped checks.
+fn unwatched(ledger: &Ledger, key: &str) -> Vec<Span> {
+    let over = ledger.all(UNWATCHED).filter_map(|(name, item)| {
+        let (LedgerItem::Flag(flag), Some((since, of))) = (item, name.split_once(' ')) else {
+            return None;
+        };
+        (of == key).then_some(Span { from: since.parse().ok()?, to: flag.time as f64 })
+    });
+    over.chain(ledger.flag(key).map(|flag| Span { from: flag.time as f64, to: f64::MAX })).collect()
 }

@@ -23,6 +23,10 @@ const PENDING_BYTES_MAX: usize = 8 << 20;
 const PRUNE_AFTER: u64 = 500;
 /// Key of the flag whose time is the end of the newest pruned outage.
 pub(super) const PRUNED_UNTIL: &str = "forgotten";
+/// Key of the flag that stops all checks.
+pub(super) const STOPPED: &str = "stopped";
+/// The flag `unwatched SINCE KEY` has the end of a time in which the flag `KEY` stopped checks.
+pub(super) const UNWATCHED: &str = "unwatched";
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct LedgerEntry {
@@ -257,9 +261,10 @@ impl Ledger {
         let mut alerts =
             (self.all("alert").count() - self.pending.len()).saturating_sub(ALERTS_KEPT);
         let mut outages = self.all("outage").count().saturating_sub(OUTAGES_KEPT);
+        let mut pauses = self.all(UNWATCHED).count().saturating_sub(OUTAGES_KEPT);
         let excess = |count: &mut usize| count.checked_sub(1).map(|less| *count = less).is_some();
         let mut pruned_until = None;
-        self.entries.retain(|_, entry| {
+        self.entries.retain(|key, entry| {
             let is_old = now.since(entry.stamp / 1000) > KEPT_FOR;
             match &entry.item {
                 LedgerItem::Alert(alert) => {
@@ -267,6 +272,10 @@ impl Ledger {
                 }
                 LedgerItem::Outage(outage) if excess(&mut outages) => {
                     pruned_until = pruned_until.max(Some(outage.to));
+                    false
+                }
+                LedgerItem::Flag(flag) if key.starts_with(UNWATCHED) && excess(&mut pauses) => {
+                    pruned_until = pruned_until.max(Some(flag.time));
                     false
                 }
                 LedgerItem::Seen(..) => !is_old,

@@ -121,8 +121,9 @@ impl Availability {
     /// The same, if nothing is known of these further times.
     #[must_use]
     pub fn not_knowing(mut self, gaps: impl IntoIterator<Item = Span>) -> Availability {
-        self.unknown.extend(gaps);
-        self.unknown.retain(|it| it.seconds() > 0.0);
+        // The complement of the complement, so that no two overlap.
+        let left = Span::ALWAYS.without(self.unknown.iter().copied().chain(gaps));
+        self.unknown = Span::ALWAYS.without(left);
         self.outages = self.outages.iter().flat_map(|it| it.without(&self.unknown)).collect();
         self
     }

@@ -1,7 +1,7 @@
 //! Commands and traps. Any node can set a flag; other actions go to the service's decider.
 use super::{RunResult, Scheduler};
 use crate::alert::AlertKind;
-use crate::ledger::{AdminFlag, LedgerItem};
+use crate::ledger::{AdminFlag, LedgerItem, STOPPED, UNWATCHED};
 use crate::now::MonTime;
 use crate::service_state::{FAILURES, PeriodCounters, ServiceRecord, one_line};
 use latido_config::monitor::Watch;
@@ -14,7 +14,6 @@ const ACTIONS_MAX: usize = 10_000;
 const BATCH_BYTES: usize = 256 << 10;
 /// Seconds after which a queued action is dropped. Newer traps may have arrived via another node.
 const STALE_AFTER: u64 = 60;
-const STOPPED: &str = "stopped";
 
 /// What can be disabled.
 #[derive(Clone, Copy, Debug)]
@@ -100,7 +99,14 @@ impl Scheduler {
             }
         }
         let (on, text) = (text.is_some(), one_line(text.unwrap_or_default()));
-        if on || self.disabled(subject).is_some() {
+        let since = self.disabled(subject).map(|flag| flag.time);
+        if let (Some(since), DisableTarget::Watch(_) | DisableTarget::Scheduler) = (since, subject)
+        {
+            let flag = AdminFlag { on: true, time: now.wall, ..AdminFlag::default() };
+            let key = format!("{UNWATCHED} {since:020} {}", self.key(subject));
+            self.ledger.put(key, LedgerItem::Flag(flag), now);
+        }
+        if on || since.is_some() {
             let flag = AdminFlag { on, time: now.wall, text, failure_id: 0 };
             self.ledger.put(self.key(subject), LedgerItem::Flag(flag), now);
             self.urgent = true;

@@ -92,6 +92,24 @@ fn after_a_power_cut_of_all_nodes_the_outage_goes_on_and_is_counted() {
 }
 
 #[test]
+fn the_time_without_checks_is_unknown() {
+    use super::commands::DisableTarget::{Scheduler, Watch};
+    let mut site = SimSite::new(&plan(""), 1, START);
+    let mut unknown = Vec::new();
+    for (target, text) in
+        [(Watch("w"), Some("")), (Scheduler, Some("")), (Watch("w"), None), (Scheduler, None)]
+    {
+        advance(&mut site, 100, false);
+        site.schedulers[0].as_mut().expect("it is on").disable(target, text, &site.now);
+        advance(&mut site, 100, false);
+        let ledger = &site.schedulers[0].as_ref().expect("it is on").ledger;
+        let counted = downtime::count(ledger, Span { from: 0.0, to: site.time() as f64 });
+        unknown.push(counted[0].1.unknown_seconds());
+    }
+    assert_eq!(unknown, [100.0, 300.0, 500.0, 600.0]);
+}
+
+#[test]
 fn unchanged_results_cause_no_disk_writes() {
     for fails in [false, true] {
         let mut site = SimSite::new(&plan("on = \"all\""), 2, START);
