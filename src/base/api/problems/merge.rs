@@ -37,20 +37,46 @@ pub fn of_cluster<'a>(reports: &[&'a Report]) -> Vec<ClusterProblem<'a>> {
                 problem = ProblemKind::LinkBroken
                     .about(&peers::pair(&report.node, &problem.subject), text);
             }
+            if follows_from_cable(&problem, report, &reports) {
+                continue;
+            }
             let is_same = |known: &&mut ClusterProblem| {
                 let NodeProblem { kind, subject, message, .. } = &known.problem;
                 let is_one = kind.policy().scope == ProblemScope::OfCluster
                     && (*kind, subject) == (problem.kind, &problem.subject);
-                known.by != report.node && (is_one || *message == problem.message)
+                match known.by == report.node {
+                    // Each file that is kept there has a problem of its own.
+                    true => (*kind, problem.kind) == (ProblemKind::StateDir, ProblemKind::StateDir),
+                    false => is_one || *message == problem.message,
+                }
             };
             match all.iter_mut().find(is_same) {
-                Some(known) => known.shared = true,
+                Some(known) => known.shared |= known.by != report.node,
                 None => all.push(ClusterProblem { by: &report.node, shared: false, problem }),
             }
         }
     }
     let is_pair = reports.first().is_some_and(|it| it.nodes.len() == 2);
     only_causes(all, is_pair)
+}
+
+/// Whether a link's problem only repeats that a cable is out, which its node says itself.
+fn follows_from_cable(problem: &NodeProblem, by: &Report, reports: &[&Report]) -> bool {
+    match (problem.kind, problem.subject.split_once('/')) {
+        (ProblemKind::LinkBroken, Some((ends, link))) => {
+            // The nodes' links are matched by position.
+            let place = by.links.iter().position(|it| it.name == link);
+            let mut ends = reports.iter().filter(|it| ends.split(' ').any(|end| end == it.node));
+            ends.any(|end| place.and_then(|at| end.links.get(at)).is_some_and(|it| !it.up))
+        }
+        (ProblemKind::LinkDown, _) => {
+            let link = problem.message.part("link").unwrap_or_default();
+            let unable = of_node(by).into_iter().filter(|it| it.kind == ProblemKind::Unable);
+            let mut cards = unable.filter_map(|it| it.message.part("why")?.part("interface"));
+            cards.any(|card| link.split(' ').any(|word| word == card.as_str()))
+        }
+        _ => false,
+    }
 }
 
 /// Leaves out the problems that only repeat what another one says about a group's standby.

@@ -94,6 +94,32 @@ fn a_node_that_runs_is_not_called_dead() {
 }
 
 #[test]
+fn a_pulled_cable_and_a_full_disk_are_one_problem_each() {
+    use ProblemKind::{LinkBroken, LinkDown, NoStandby, StateDir, Unable};
+    let report = |node: &str, problems: Vec<NodeProblem>| {
+        let mut report = Report { node: node.into(), ..alone() };
+        let rows = problems.into_iter().map(|it| ProblemRow::of(it, &mut report.messages));
+        report.problem_rows = Some(rows.collect());
+        report
+    };
+    let broken = |link| LinkBroken.about(&format!("alfa beta/{link}"), "it is down".into());
+    let mut alfa = report("alfa", vec![NoStandby.about("web", "none".into()), broken("eth1")]);
+    alfa.links[1].up = true;
+    let why = msg!(unable_no_carrier, interface = "eth1");
+    let beta = vec![
+        Unable.about("web", msg!(problem_group_unable, group = "web", why)),
+        LinkDown.about("", msg!(link_down_here, link = "eth1 broadcast", why = "no carrier")),
+        broken("eth0"),
+        StateDir.about("history", "the disk is full".into()),
+        StateDir.about("trials", "the disk is full".into()),
+    ];
+    let beta = report("beta", beta);
+    let all = of_cluster(&[&alfa, &beta]);
+    let left = Vec::from_iter(all.iter().map(|it| (it.problem.kind, &*it.problem.subject)));
+    assert_eq!(left, [(Unable, "web"), (LinkBroken, "alfa beta/eth0"), (StateDir, "history")]);
+}
+
+#[test]
 fn a_failed_drill_is_one_problem() {
     use ProblemKind::{DrillFailed, GroupFailed, NoStandby};
     let all = [
