@@ -110,13 +110,13 @@ fn a_full_state_directory_is_notified_and_so_is_its_end() {
         let enough = || Some(titles(&web, "/a")).filter(|titles| titles.len() >= count);
         wait::until(Duration::from_secs(120), "a message", enough).expect("it is told")
     };
-    assert_eq!(notified(1), ["state-dir is bad on laptop"]);
+    assert_eq!(notified(1), ["laptop: the state directory cannot be written"]);
     let text = &web.got()[0].body;
     assert!(text.contains("No space left on device") && text.contains("free space"), "{text}");
     let (_, list) = scene.latido("laptop", &["notify", "list"]);
     assert!(list.contains("may be out of date"), "{list}");
     shell("rm $0/filler");
-    assert_eq!(notified(2)[1..], ["state-dir is good again on laptop"]);
+    assert_eq!(notified(2)[1..], ["solved on laptop: the state directory cannot be written"]);
 }
 
 #[test]

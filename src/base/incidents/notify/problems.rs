@@ -62,7 +62,8 @@ pub(super) fn headline((kind, name, node): (ProblemKind, &str, &str), over: bool
         ProblemKind::Volume => msg!(volume_notify, name = after(VOLUME), node, over),
         ProblemKind::NotReady => msg!(notify_not_ready, node, group = after(STANDBY), over),
         ProblemKind::UplinkDown => msg!(notify_uplink, node, over),
-        _ => msg!(notify_condition, name, node, over),
+        ProblemKind::Condition | ProblemKind::Machine => msg!(notify_condition, name, node, over),
+        kind => msg!(notify_problem, code = kind.policy().code, node, over),
     }
 }
 

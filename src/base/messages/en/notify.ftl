@@ -48,6 +48,30 @@ notify-condition = { $name } is { $over ->
         [true] good again
        *[other] bad
     } on { $node }
+notify-problem = { $over ->
+        [true] solved on { $node }
+       *[other] { $node }
+    }: { $code ->
+        [awaiting-peer] waiting for the peer before starting any group
+        [gate-conflict] another daemon blocks a floating address
+        [supervisor-gone] the supervisor has exited
+        [files-differ] a service's files differ between the nodes
+        [unsafe] the protection against split brain is broken
+        [address-conflict] another machine uses a floating address
+        [state-dir] the state directory cannot be written
+        [runtime-dir] the runtime directory cannot be written
+        [config-invalid] the configuration would not load at the next boot
+        [packet-loss] a link keeps losing heartbeats
+        [companion] a process of Latido does not stay running
+        [leftover] a removed resource could not be stopped
+        [dns-record] a DNS record cannot be updated
+        [standby-differs] something that a takeover needs is missing
+        [drill-refused] the scheduled drill was refused twice
+        [container-release] a container runs another image than before the takeover
+        [configuration] a group is missing from a peer's configuration
+        [sync-disk] the disk of replicated files is full or read-only
+       *[other] problem { $code }
+    }
 notify-uplink = { $over ->
         [true] all uplinks work again
        *[other] an uplink is down

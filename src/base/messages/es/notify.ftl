@@ -46,6 +46,30 @@ notify-condition = { $name } está { $over ->
         [true] bien otra vez
        *[other] mal
     } en { $node }
+notify-problem = { $over ->
+        [true] resuelto en { $node }
+       *[other] { $node }
+    }: { $code ->
+        [awaiting-peer] espera al otro nodo antes de arrancar ningún grupo
+        [gate-conflict] otro demonio bloquea una dirección flotante
+        [supervisor-gone] el supervisor ha terminado
+        [files-differ] los archivos de un servicio difieren entre los nodos
+        [unsafe] la protección contra el cerebro dividido no funciona
+        [address-conflict] otra máquina usa una dirección flotante
+        [state-dir] no se puede escribir en el directorio de estado
+        [runtime-dir] no se puede escribir en el directorio de ejecución
+        [config-invalid] la configuración no se cargaría en el próximo arranque
+        [packet-loss] un enlace sigue perdiendo latidos
+        [companion] un proceso de Latido no se mantiene en marcha
+        [leftover] no se pudo detener un recurso eliminado
+        [dns-record] no se puede actualizar un registro DNS
+        [standby-differs] falta algo necesario para tomar el relevo
+        [drill-refused] el simulacro programado se rechazó dos veces
+        [container-release] un contenedor usa otra imagen que antes del relevo
+        [configuration] falta un grupo en la configuración de otro nodo
+        [sync-disk] el disco de los archivos replicados está lleno o es de solo lectura
+       *[other] problema { $code }
+    }
 notify-uplink = { $over ->
         [true] todas las conexiones a Internet vuelven a funcionar
        *[other] ha caído una conexión a Internet
