@@ -164,7 +164,10 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
     warnings
         .extend(others(unready_standbys(known)).map(|node| msg!(warning_not_ready, group, node)));
     warnings.extend(facts.kinds.findings(id.index()).warnings);
-    let replacements = names(replacements, facts);
+    // `latido failback` sends nothing to the node that the group prefers least.
+    let last = facts.prefer.get(id.index()).and_then(|nodes| nodes.last());
+    let mut replacements = names(replacements, facts);
+    replacements.retain(|node| Some(node) != last);
     warnings.extend(replacements.iter().map(|node| msg!(warning_replacement, group, node)));
     warnings
 }
