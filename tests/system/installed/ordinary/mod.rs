@@ -4,6 +4,7 @@ mod days;
 mod decay;
 mod firewalls;
 mod health;
+mod healthy_days;
 mod managers;
 mod members;
 mod phone;
