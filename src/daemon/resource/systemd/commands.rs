@@ -8,11 +8,15 @@ use std::process::Command;
 use std::time::Duration;
 
 /// The command that starts a unit: it brings back the enabled triggers, and then runs `usual`.
+/// A failed unit is reset, or systemd's start limit could refuse it although it is repaired.
 pub(crate) fn start_command(unit: &str, usual: &Command) -> Command {
     const SCRIPT: &str = r#"
-        for trigger in $(names --property=TriggeredBy --value -- "$unit"); do
-            [ -z "$(systemctl show --property=WantedBy --value -- "$trigger")" ] ||
-                systemctl start -- "$trigger"
+        for word in $(names --property=ActiveState,TriggeredBy --value -- "$unit"); do
+            case $word in
+                failed) systemctl reset-failed -- "$unit";;
+                *.*) [ -z "$(systemctl show --property=WantedBy --value -- "$word")" ] ||
+                    systemctl start -- "$word";;
+            esac
         done
         exec "$@""#;
     shell(SCRIPT, unit, usual)

@@ -56,6 +56,17 @@ fn neither_a_background_job_nor_a_silent_systemd_is_a_failure() {
 }
 
 #[test]
+fn a_repaired_unit_starts_although_it_has_reached_its_start_limit() {
+    let text = "ExecStartPre=test ! -e /broken\nExecStart=sleep infinity\n\
+                [Unit]\nStartLimitBurst=1\nStartLimitIntervalSec=1h";
+    let nodes = with_units(&[("shop", text)]);
+    start(&nodes, Naming::Toml, &["shop"]);
+    nodes[1].does("touch /broken; ! systemctl start shop && rm /broken && ! systemctl start shop");
+    nodes[0].does("latido switchover");
+    until_served_by(&nodes, "laptop");
+}
+
+#[test]
 fn a_unit_that_systemd_restarts_for_ever_is_moved() {
     let text = "ExecStart=sh -c 'sleep .4; test -e /broken || exec sleep infinity; exit 1'\n\
                 Restart=always\nRestartSec=0\n[Unit]\nStartLimitIntervalSec=0";
