@@ -27,10 +27,14 @@ pub(crate) fn start_if_due(
         |it: &&DrillSchedule| weekday_and_minute(now).is_some_and(|at| it.is_due(at.0, at.1));
     let Some(schedule) = schedule.filter(is_due) else { return };
     // The hour at the end of daylight saving time comes twice.
-    if (now / 60).abs_diff(*last) == 60 || std::mem::replace(last, now / 60) == now / 60 {
+    if [0, 60].contains(&(now / 60).abs_diff(*last)) {
         return;
     }
     let groups = due_groups(schedule, status, &facts.trials.known());
+    // A renewal looks again all through the minute: a peer that has just started is not known yet.
+    if !groups.is_empty() || !schedule.only_untried {
+        *last = now / 60;
+    }
     if groups.is_empty() {
         return;
     }

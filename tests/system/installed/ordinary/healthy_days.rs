@@ -8,7 +8,8 @@ use crate::installed::lan::PI;
 use crate::world::dice::Dice;
 use std::time::{Duration, Instant, SystemTime};
 
-/// The time that `apply` gets before the minute is over, and that a due drill gets to begin.
+const APPLY_TIME: Duration = Duration::from_secs(25);
+/// The time that a due drill gets to begin.
 const MARGIN: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,9 +37,9 @@ fn carry_out(site: &mut WebSite, routine: Routine) {
     site.until_all_is_well();
 }
 
-/// Schedules the drill for the first minute after `last` that leaves time for it, and returns it.
-fn schedule(site: &WebSite, last: u64) -> u64 {
-    let minute = ((now() + MARGIN * 2).as_secs() / 60).max(last + 1);
+/// Schedules the drill for the first minute that begins after `apply`, and returns that.
+fn schedule(site: &WebSite) -> u64 {
+    let minute = (now() + APPLY_TIME).as_secs() / 60 + 1;
     let time = site.node(0).does(&format!("date -d @{} +%H:%M", minute * 60));
     site.apply(|file| {
         let is_time = |line: &&str| line.split_whitespace().next() == Some("time");
@@ -50,7 +51,7 @@ fn schedule(site: &WebSite, last: u64) -> u64 {
 
 fn live(seed: u64, days: u64) {
     use Routine::*;
-    let (mut site, mut dice, mut minute) = (WebSite::new(), Dice(seed), 0);
+    let (mut site, mut dice) = (WebSite::new(), Dice(seed));
     let mut phone = Phone::of(&site);
     site.node(0).succeeds("sudo latido drill --moves-only");
     for day in 0..days {
@@ -58,10 +59,9 @@ fn live(seed: u64, days: u64) {
             dice.one_of(&[ReloadOfNginx, RestartOfStandby, RebootOfStandby, RebootOfStandby]);
         let (story, morning) = (format!("seed {seed}, day {day}, {routine:?}:"), Instant::now());
         carry_out(&mut site, routine);
-        minute = schedule(&site, minute);
-        let (laptop, due) = (site.node(0), Duration::from_secs(minute * 60).max(now()));
+        let (laptop, due) = (site.node(0), Duration::from_secs(schedule(&site) * 60));
         let is_drilled = || site.servers_since(morning).iter().any(|it| it == "pi");
-        laptop.until_after(Duration::from_secs(60), "the night", || now() > due + MARGIN);
+        laptop.until_after(Duration::from_secs(100), "the night", || now() > due + MARGIN);
         laptop.until("pi is tried, and laptop serves", || {
             let group = &site.status(0)["groups"][0];
             group["trials"][1]["tried"] == true && group["health"]["drill"].is_null()
