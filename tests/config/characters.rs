@@ -9,7 +9,7 @@ fn toml(text: &[u8]) -> (Dir, Loaded) {
 }
 
 fn utf16(text: &str) -> Vec<u8> {
-    text.encode_utf16().flat_map(u16::to_le_bytes).collect()
+    format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()
 }
 
 #[test]
@@ -22,7 +22,6 @@ fn harmless_encodings_and_line_ends_are_accepted() {
         ("converted twice", TOML.replace('\n', "\r\r\n")),
         ("no-break spaces", TOML.replace(" = ", "\u{a0}=\u{a0}")),
         ("a zero-width space at a line's end", TOML.replace("]\n", "]\u{200b}\n")),
-        ("DOS", format!("{TOML}\u{1a}")),
     ] {
         let (_dir, loaded) = toml(text.as_bytes());
         assert_eq!((good(&loaded).digest(), said(&loaded).as_str()), (expected, ""), "{name}");
@@ -32,10 +31,11 @@ fn harmless_encodings_and_line_ends_are_accepted() {
     );
     assert_eq!((good(&loaded).digest(), said(&loaded).as_str()), (expected, ""), "Latin-1");
     // Other programs cannot read UTF-16, so it gets a warning.
-    for mark in ["\u{feff}", ""] {
-        let (_dir, loaded) = toml(&utf16(&format!("{mark}{TOML}")));
-        assert_eq!(good(&loaded).digest(), expected);
-        assert!(find(&loaded, "saved as UTF-16").fix.contains("save it as UTF-8"));
+    let (_dir, loaded) = toml(&utf16(TOML));
+    assert_eq!(good(&loaded).digest(), expected);
+    assert!(find(&loaded, "saved as UTF-16").fix.contains("save it as UTF-8"));
+    for bytes in [utf16(TOML).split_off(2), format!("{TOML}\u{1a}").into()] {
+        find(&toml(&bytes).1, "a control character");
     }
 }
 

@@ -29,28 +29,6 @@ pub(super) struct PlainText {
 
 /// The name of a look-alike or invisible character, and the intended character, if any.
 pub fn odd(c: char) -> Option<(&'static str, Option<char>)> {
-    const CYRILLIC: [(char, char); 20] = [
-        ('а', 'a'),
-        ('е', 'e'),
-        ('о', 'o'),
-        ('р', 'p'),
-        ('с', 'c'),
-        ('у', 'y'),
-        ('х', 'x'),
-        ('і', 'i'),
-        ('ѕ', 's'),
-        ('А', 'A'),
-        ('В', 'B'),
-        ('Е', 'E'),
-        ('К', 'K'),
-        ('М', 'M'),
-        ('Н', 'H'),
-        ('О', 'O'),
-        ('Р', 'P'),
-        ('С', 'C'),
-        ('Т', 'T'),
-        ('Х', 'X'),
-    ];
     Some(match c {
         '\u{a0}' | '\u{2007}' | '\u{202f}' => ("a no-break space", Some(' ')),
         '\u{1680}' | '\u{2000}'..='\u{200a}' | '\u{205f}' | '\u{3000}' => {
@@ -77,10 +55,8 @@ pub fn odd(c: char) -> Option<(&'static str, Option<char>)> {
         '！'..='～' => {
             ("a full-width character", char::from_u32(u32::from(c).wrapping_sub(0xfee0)))
         }
-        _ => {
-            let (_, latin) = CYRILLIC.iter().find(|(letter, _)| *letter == c)?;
-            ("a Cyrillic letter", Some(*latin))
-        }
+        '\u{400}'..='\u{4ff}' => ("a Cyrillic letter", Some(c)),
+        _ => return None,
     })
 }
 
@@ -91,6 +67,7 @@ pub(super) fn explain(text: &str) -> Option<String> {
     let code = u32::from(c);
     Some(match meant {
         Some(' ') | None => format!("it contains {name} (U+{code:04X}): retype it"),
+        Some(meant) if meant == c => format!("the {c} in it is {name} (U+{code:04X}): retype it"),
         Some(meant) => format!("the {c} in it is {name} (U+{code:04X}): type {meant}"),
     })
 }
