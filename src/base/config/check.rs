@@ -21,7 +21,8 @@ use super::{
     Rule, Timing, fence, references, watchdog,
 };
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
-use std::net::{IpAddr, Ipv4Addr};
+use latido_platform::subnet::subnet_v4;
+use std::net::IpAddr;
 use std::path::Path;
 use std::time::Duration;
 
@@ -532,7 +533,7 @@ fn check_broadcast(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     else {
         return;
     };
-    let of = |bits: u8| Ipv4Addr::from(u32::from(own) | u32::MAX >> bits);
+    let of = |bits: u8| subnet_v4(own, bits).broadcast();
     if broadcast == of(bits) || broadcast.is_broadcast() {
         return;
     }

@@ -1,5 +1,6 @@
 //! The syntax of individual values, shared by `latido.toml` and Heartbeat's files.
 use super::diagnostic::{At, Diagnostics};
+use latido_platform::subnet::subnet_v4;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::time::Duration;
@@ -218,9 +219,8 @@ pub(super) fn hosts(address: IpAddr, prefix: Option<u8>) -> Option<(Ipv4Addr, Ip
     if v4.is_unspecified() || v4.is_loopback() || v4.is_multicast() || v4.is_broadcast() {
         return None;
     }
-    let mask = u32::MAX >> bits;
-    let network = u32::from(v4) & !mask;
-    Some(((network + 1).into(), (network + mask - 1).into()))
+    let mut hosts = subnet_v4(v4, bits).hosts();
+    hosts.next().zip(hosts.next_back())
 }
 
 /// Warns if the directory of a log file does not exist.
@@ -251,13 +251,12 @@ pub(super) fn unusable(address: IpAddr, prefix: Option<u8>) -> Option<&'static s
         if v4.is_broadcast() {
             return Some("is the broadcast address");
         }
-        let host_mask = u32::MAX.checked_shr(u32::from(bits)).unwrap_or(0);
-        let host = u32::from(v4) & host_mask;
+        let subnet = subnet_v4(v4, bits);
         // RFC 3021: a /31 has neither a network nor a broadcast address.
-        if bits <= 30 && host == 0 {
+        if bits <= 30 && v4 == subnet.network() {
             return Some("is the network address");
         }
-        if bits <= 30 && host == host_mask {
+        if bits <= 30 && v4 == subnet.broadcast() {
             return Some("is the broadcast address of its network");
         }
     }

@@ -58,6 +58,7 @@ pub mod sched;
 pub mod seal;
 pub mod signal;
 pub mod slew;
+pub mod subnet;
 pub mod supervised;
 pub mod sysctl;
 pub mod systemd;

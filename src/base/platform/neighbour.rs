@@ -1,5 +1,6 @@
 //! ARP and NDP frames that ask who has an address, and parsing of the answers.
 use crate::netlink::{Flags, IfAddress};
+use procfs::net::{ARPEntry, ARPFlags};
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{
     ArpOperation, ArpPacket, ArpRepr, EthernetAddress, EthernetFrame, EthernetProtocol,
@@ -36,8 +37,8 @@ const ARP_WAIT: Duration = Duration::from_millis(100);
 pub fn learnt(address: IpAddr) -> Option<[u8; 6]> {
     let IpAddr::V4(wanted) = address else { return None };
     let read_cache = || {
-        let table = std::fs::read_to_string("/proc/net/arp").ok()?;
-        table.lines().find_map(|line| entry(line, wanted))
+        let is_it = |it: &ARPEntry| it.ip_address == wanted && it.flags.contains(ARPFlags::COM);
+        procfs::net::arp().ok()?.into_iter().find(is_it)?.hw_address
     };
     read_cache().or_else(|| {
         let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
@@ -45,23 +46,6 @@ pub fn learnt(address: IpAddr) -> Option<[u8; 6]> {
         std::thread::sleep(ARP_WAIT);
         read_cache()
     })
-}
-
-/// Parses an ARP cache line such as `192.168.0.1 0x1 0x2 52:54:00:12:34:56 * eth0`. Returns the MAC
-/// address if the entry is for `wanted` and is complete (flag 2).
-fn entry(line: &str, wanted: Ipv4Addr) -> Option<[u8; 6]> {
-    let words: Vec<&str> = line.split_whitespace().collect();
-    let [address, _, flags, mac, ..] = words[..] else { return None };
-    let complete = u32::from_str_radix(flags.strip_prefix("0x")?, 16).ok()? & 2 != 0;
-    if !complete || address.parse() != Ok(wanted) {
-        return None;
-    }
-    let mut bytes = mac.split(':').map(|byte| u8::from_str_radix(byte, 16));
-    let mut found = [0; 6];
-    for byte in &mut found {
-        *byte = bytes.next()?.ok()?;
-    }
-    Some(found)
 }
 
 /// Builds a frame that queries `address` without claiming any address: an ARP probe (RFC 5227,

@@ -3,6 +3,7 @@ use super::process_tree::{self, Family};
 use super::runner::{CapturedOutput, ChildOutput};
 use super::user::User;
 use super::{launcher, permissions, private_env};
+use crate::process_list::{self, ListedProcess};
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::fs::OFlags;
@@ -473,26 +474,11 @@ impl Child {
     }
 }
 
-/// The processes of a session. Empty if /proc belongs to another PID namespace, whose PIDs would
-/// name unrelated processes.
+/// The processes of a session.
 fn session_members(session: i32) -> Vec<Pid> {
-    let me = std::fs::read_link("/proc/self").ok();
-    if me.as_deref().and_then(|link| link.to_str()?.parse().ok()) != Some(std::process::id()) {
-        return Vec::new();
-    }
-    let Ok(entries) = std::fs::read_dir("/proc") else { return Vec::new() };
-    entries
-        .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
-        .filter(|pid: &i32| session_of(*pid) == Some(session))
-        .filter_map(Pid::from_raw)
-        .collect()
-}
-
-/// The session of a process (proc_pid_stat(5), field 6).
-fn session_of(pid: i32) -> Option<i32> {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name in parentheses may contain anything, even parentheses.
-    stat.rsplit_once(')')?.1.split_whitespace().nth(3)?.parse().ok()
+    let all = process_list::has_our_pids().then(ListedProcess::in_all_namespaces);
+    let members = all.into_iter().flatten().filter(|it| it.session == session);
+    members.filter_map(|it| Pid::from_raw(it.pid)).collect()
 }
 
 /// Waits until one of the descriptors is readable or hung up, or until `limit`, if given.

@@ -1,7 +1,12 @@
-//! Listing of this machine's other processes, from /proc.
+//! This machine's processes, from /proc.
+//!
+//! Files that contain paths or a process's name are read as bytes: `procfs` rejects such a file as
+//! a whole if it is not UTF-8, which would hide the process.
 use super::clock;
 use super::process_tree::WatchedProcess;
 use latido_core::time::Instant;
+use procfs::FromRead;
+use procfs::process::{Process, Stat};
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
@@ -26,23 +31,60 @@ pub struct ListedProcess {
     pub started: Instant,
 }
 
+/// A file that a process has mapped into memory.
+#[derive(Debug)]
+pub struct MappedFile {
+    /// Whether the process can write to the file through it.
+    pub is_writable: bool,
+    /// The major and minor number of its disk.
+    pub disk: (u32, u32),
+    /// Its inode.
+    pub inode: u64,
+    /// Its path, as the process sees it.
+    pub path: PathBuf,
+    /// The link to it in /proc.
+    pub link: PathBuf,
+}
+
+/// proc_pid_stat(5), also of a zombie.
+pub fn stat(pid: i32) -> Option<Stat> {
+    Stat::from_file(format!("/proc/{pid}/stat")).ok()
+}
+
+/// The PIDs of all processes, also of zombies.
+pub fn pids() -> impl Iterator<Item = i32> {
+    procfs::process::all_processes().into_iter().flatten().flatten().map(|it| it.pid)
+}
+
+/// Whether /proc belongs to this PID namespace. If not, its PIDs name unrelated processes.
+pub fn has_our_pids() -> bool {
+    Process::myself().is_ok_and(|it| u32::try_from(it.pid) == Ok(std::process::id()))
+}
+
+/// The other processes that have a descriptor for which this is true, given its link in /proc.
+pub fn holders(is_it: impl Fn(&Path) -> bool) -> impl Iterator<Item = ListedProcess> {
+    let is_other = |it: &ListedProcess| u32::try_from(it.pid) != Ok(std::process::id());
+    let others = ListedProcess::in_all_namespaces().filter(is_other);
+    others.filter(move |process| process.descriptors().any(|link| is_it(&link)))
+}
+
+/// A process's control group of version 2, such as `/system.slice/nginx.service`.
+pub fn control_group(pid: i32) -> Option<String> {
+    let groups = Process::new(pid).ok()?.cgroups().ok()?;
+    groups.into_iter().find(|it| it.hierarchy == 0).map(|it| it.pathname)
+}
+
 impl ListedProcess {
     /// Reads a process's details; `None` if it has exited.
     pub fn of(pid: i32) -> Option<ListedProcess> {
-        // See proc_pid_stat(5). The name may contain any character, including parentheses.
-        let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
-        let stat = String::from_utf8_lossy(&stat);
-        let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
-        let fields: Vec<&str> = rest.split(' ').collect();
+        let Stat { comm: name, state, ppid, session, num_threads, starttime, .. } = stat(pid)?;
         // A process whose first thread has exited is shown as a zombie, although others still run.
-        if matches!(*fields.first()?, "Z" | "X") && matches!(*fields.get(17)?, "0" | "1") {
+        if matches!(state, 'Z' | 'X') && num_threads <= 1 {
             return None;
         }
-        let (parent, session) = (fields.get(1)?.parse().ok()?, fields.get(3)?.parse().ok()?);
-        let ticks: u64 = fields.get(19)?.parse().ok()?;
-        let micros = ticks.saturating_mul(1_000_000) / rustix::param::clock_ticks_per_second();
+        let micros = starttime.saturating_mul(1_000_000) / procfs::ticks_per_second();
         let started = Instant::from_micros(micros).min(clock::now());
-        Some(ListedProcess { pid, parent, session, name: name.to_owned(), started })
+        Some(ListedProcess { pid, parent: ppid, session, name, started })
     }
 
     /// Reads its details again; `None` if it has exited, even if another process has its PID now.
@@ -99,9 +141,35 @@ impl ListedProcess {
         words.map(|word| std::ffi::OsStr::from_bytes(word).to_owned()).collect()
     }
 
-    fn open_files(&self) -> impl Iterator<Item = PathBuf> {
+    /// The links in /proc to its open files.
+    pub fn descriptors(&self) -> impl Iterator<Item = PathBuf> + use<> {
         let open = fs::read_dir(format!("/proc/{}/fd", self.pid)).into_iter().flatten().flatten();
-        open.filter_map(|file| fs::read_link(file.path()).ok())
+        open.map(|file| file.path())
+    }
+
+    /// The paths of its open files.
+    pub fn open_files(&self) -> impl Iterator<Item = PathBuf> + use<> {
+        self.descriptors().filter_map(|link| fs::read_link(link).ok())
+    }
+
+    /// The files that it has mapped, from proc_pid_maps(5).
+    pub fn mapped_files(&self) -> Vec<MappedFile> {
+        let file = |line: &[u8]| {
+            let mut fields = line.splitn(6, |byte| *byte == b' ');
+            let mut word = || str::from_utf8(fields.next()?).ok();
+            let (range, mode, _, disk, inode) = (word()?, word()?, word()?, word()?, word()?);
+            let (major, minor) = disk.split_once(':')?;
+            let number = |text| u32::from_str_radix(text, 16).ok();
+            Some(MappedFile {
+                is_writable: matches!(mode.as_bytes(), [_, b'w', _, b's']),
+                disk: (number(major)?, number(minor)?),
+                inode: inode.parse().ok().filter(|inode| *inode != 0)?,
+                path: std::ffi::OsStr::from_bytes(fields.next()?.trim_ascii_start()).into(),
+                link: format!("/proc/{}/map_files/{range}", self.pid).into(),
+            })
+        };
+        let maps = fs::read(format!("/proc/{}/maps", self.pid)).unwrap_or_default();
+        maps.split(|byte| *byte == b'\n').filter_map(file).collect()
     }
 
     /// Whether it has this file open.
@@ -194,9 +262,4 @@ impl ProcessStatus {
     fn bits(&self, name: &str) -> u128 {
         u128::from_str_radix(self.field(name), 16).unwrap_or(0)
     }
-}
-
-fn pids() -> impl Iterator<Item = i32> {
-    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-    entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok())
 }

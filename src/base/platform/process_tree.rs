@@ -5,7 +5,8 @@
 //! cgroup v2 is missing or read-only, two inherited markers identify the processes: an environment
 //! variable and the value of an unused resource limit.
 use super::mount_table::MountTable;
-use super::process_list::ListedProcess;
+use super::process_list::{ListedProcess, control_group, stat};
+use procfs::process::{LimitValue, Process};
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
 use rustix::mount::{FsMountFlags, FsOpenFlags, MountAttrFlags, fsconfig_create, fsmount, fsopen};
@@ -18,11 +19,10 @@ use std::sync::OnceLock;
 
 /// The environment variable that marks a resource's processes and is inherited by their children.
 pub const MARK: &str = "LATIDO_FAMILY";
-/// A resource limit that Linux has not enforced since 2.4.25 (getrlimit(2)), and its label in
-/// `/proc/PID/limits`. That file is world-readable, whereas reading another user's environment
-/// needs capabilities.
+/// A resource limit that Linux has not enforced since 2.4.25 (getrlimit(2)). Limits are
+/// world-readable, whereas reading another user's environment needs capabilities.
 #[allow(clippy::unnecessary_cast, reason = "musl has another type")]
-const UNUSED_LIMIT: (u32, &str) = (libc::RLIMIT_LOCKS as u32, "Max file locks");
+const UNUSED_LIMIT: u32 = libc::RLIMIT_LOCKS as u32;
 /// Maximum number of top-level processes (whose parent is outside the family) watched for exit.
 const HEADS_MAX: usize = 16;
 /// Maximum number of rounds of signals if the kernel cannot kill a whole cgroup. Each round catches
@@ -68,7 +68,7 @@ impl Family {
     /// The resource limit that a new process sets to join the family.
     pub(super) fn limit(&self) -> Option<(u32, u64)> {
         let mark = self.mark.as_ref().filter(|_| self.cgroup.is_none())?;
-        Some((UNUSED_LIMIT.0, limit_of(mark)))
+        Some((UNUSED_LIMIT, limit_of(mark)))
     }
 
     /// Sets the PID of the first process; pass 0 once it has been reaped.
@@ -102,7 +102,7 @@ impl Family {
     /// Whether all processes are stopped (SIGSTOP) and so cannot handle a request to exit.
     pub fn is_frozen(&self) -> bool {
         let all = self.processes();
-        let stopped = |pid: &i32| state_of(*pid).is_some_and(|(state, _)| state == 'T');
+        let stopped = |pid: &i32| stat(*pid).is_some_and(|it| it.state == 'T');
         !all.is_empty() && all.iter().all(stopped)
     }
 
@@ -110,9 +110,8 @@ impl Family {
     /// exits, the resource's state has changed.
     pub fn heads(&self) -> Vec<WatchedProcess> {
         let all = self.processes();
-        let orphans = all
-            .iter()
-            .filter(|pid| state_of(**pid).is_some_and(|(_, parent)| !all.contains(&parent)));
+        let orphans =
+            all.iter().filter(|pid| stat(**pid).is_some_and(|it| !all.contains(&it.ppid)));
         orphans.take(HEADS_MAX).copied().filter_map(WatchedProcess::open).collect()
     }
 
@@ -163,7 +162,7 @@ impl Family {
         let homes: Vec<(&Path, &Path)> = homes.filter_map(ending).collect();
         let Some(mount) = mount().filter(|_| !homes.is_empty()) else { return };
         for process in ListedProcess::all() {
-            let Some(group) = cgroup_of(&process.pid.to_string()) else { continue };
+            let Some(group) = cgroup_of(process.pid) else { continue };
             let group = mount.join(group);
             if let Some((home, _)) = homes.iter().find(|it| group.ends_with(it.1) && group != it.0)
             {
@@ -259,7 +258,7 @@ fn mount_detached() -> Option<PathBuf> {
 fn own() -> Option<&'static Path> {
     static OWN: OnceLock<Option<PathBuf>> = OnceLock::new();
     let find = || {
-        let path = cgroup_of("self")?;
+        let path = cgroup_of(Process::myself().ok()?.pid)?;
         let outside = path.split('/').any(|part| part == "..");
         Some(mount()?.join(if outside { "" } else { &path }))
     };
@@ -267,9 +266,8 @@ fn own() -> Option<&'static Path> {
 }
 
 /// The control group of a process, relative to the mount.
-fn cgroup_of(process: &str) -> Option<String> {
-    let text = std::fs::read_to_string(format!("/proc/{process}/cgroup")).ok()?;
-    let path = text.lines().find_map(|line| line.strip_prefix("0::"))?;
+fn cgroup_of(pid: i32) -> Option<String> {
+    let path = control_group(pid)?;
     Some(path.trim_start_matches('/').trim_end_matches(" (deleted)").to_owned())
 }
 
@@ -292,41 +290,26 @@ fn limit_of(mark: &str) -> u64 {
 
 /// Returns the PIDs of `first`, of the processes marked with `mark`, and of all their descendants.
 fn marked(mark: &str, first: i32) -> Vec<i32> {
-    let wanted = format!("{MARK}={mark}").into_bytes();
-    let Ok(entries) = std::fs::read_dir("/proc") else { return Vec::new() };
-    let all: Vec<i32> =
-        entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok()).collect();
-    let limit = limit_of(mark).to_string();
-    let has_limit = |pid: &i32| {
-        let limits = std::fs::read_to_string(format!("/proc/{pid}/limits")).unwrap_or_default();
-        let values = limits.lines().find_map(|line| line.strip_prefix(UNUSED_LIMIT.1));
-        values.is_some_and(|values| values.split_whitespace().next() == Some(&limit))
+    let wanted = format!("{MARK}={mark}");
+    let has_limit = |pid| {
+        let limit = Process::new(pid).and_then(|it| it.limits()).map(|it| it.max_file_locks);
+        limit.is_ok_and(|it| matches!(it.soft_limit, LimitValue::Value(it) if it == limit_of(mark)))
     };
-    let has = |pid: &i32| {
-        let environment = std::fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
-        environment.split(|byte| *byte == 0).any(|entry| entry == wanted)
+    let is_marked = |it: &&ListedProcess| {
+        it.pid == first || has_limit(it.pid) || it.has_in_environment(&wanted)
     };
-    let mut family: BTreeSet<i32> =
-        all.iter().copied().filter(|pid| *pid == first || has_limit(pid) || has(pid)).collect();
+    let all = Vec::from_iter(ListedProcess::in_all_namespaces());
+    let mut family: BTreeSet<i32> = all.iter().filter(is_marked).map(|it| it.pid).collect();
     // Add the descendants: some daemons clear their environment and so lose the marker.
     loop {
-        let child = |pid: &&i32| {
-            !family.contains(pid) && state_of(**pid).is_some_and(|(_, up)| family.contains(&up))
-        };
-        let more: Vec<i32> = all.iter().filter(child).copied().collect();
+        let is_child =
+            |it: &&ListedProcess| !family.contains(&it.pid) && family.contains(&it.parent);
+        let more: Vec<i32> = all.iter().filter(is_child).map(|it| it.pid).collect();
         if more.is_empty() {
             return family.into_iter().collect();
         }
         family.extend(more);
     }
-}
-
-/// A process's state and its parent (proc_pid_stat(5)).
-fn state_of(pid: i32) -> Option<(char, i32)> {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name in parentheses may contain anything, even parentheses.
-    let mut fields = stat.rsplit_once(')')?.1.split_whitespace();
-    Some((fields.next()?.chars().next()?, fields.next()?.parse().ok()?))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! `send_arp`: gratuitous ARP, for legacy scripts that announce an address after adding it.
 use super::CommandOutput;
+use latido_platform::process_list::ListedProcess;
 use latido_platform::{netlink, packet};
-use rustix::process::{Pid, Signal, kill_process};
 use std::net::IpAddr;
 use std::path::Path;
 use std::time::Duration;
@@ -108,13 +108,10 @@ fn send(request: &SendArpArgs) -> std::io::Result<()> {
 /// Stops another `send_arp` that uses the same PID file: its address may have moved.
 fn end_other(file: &Path) {
     let text = std::fs::read_to_string(file).unwrap_or_default();
-    let Some(pid) = text.trim().parse().ok().and_then(Pid::from_raw) else { return };
+    let Some(other) = text.trim().parse().ok().and_then(ListedProcess::of) else { return };
     // Check the command line, because the PID may have been reused.
-    let command = std::fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
-    let command = command.unwrap_or_default();
-    let program = command.split(|byte| *byte == 0).next().unwrap_or_default();
-    if program.rsplit(|byte| *byte == b'/').next() == Some(b"send_arp") {
-        let _ = kill_process(pid, Signal::TERM);
+    if other.arguments().first().is_some_and(|program| Path::new(program).ends_with("send_arp")) {
+        other.terminate();
     }
 }
 

@@ -4,8 +4,9 @@ use super::probe::Findings;
 use latido_api::span;
 use latido_config::Medium;
 use latido_core::time::Duration;
-use latido_inspect::serial_port::{DeviceHolder, LineLevels};
+use latido_inspect::serial_port::LineLevels;
 use latido_node::link::OpenError;
+use latido_platform::process_list::ListedProcess;
 use serde::Serialize;
 
 /// The machine-readable fault. The names are stable.
@@ -172,8 +173,8 @@ impl TestContext {
     }
 }
 
-pub(super) fn held(context: &TestContext, holder: &DeviceHolder) -> LinkVerdict {
-    let DeviceHolder { pid, name } = holder;
+pub(super) fn held(context: &TestContext, holder: &ListedProcess) -> LinkVerdict {
+    let ListedProcess { pid, name, .. } = holder;
     let device = &context.link;
     let tty = device.rsplit('/').next().unwrap_or(device);
     let fix = match name.as_str() {

@@ -5,6 +5,7 @@ use latido_messages::{Message, msg};
 use latido_platform::netlink::{
     Flags, IfAddress, Interface, Lifetime, NetlinkResult, NetlinkSocket, Scope, TableRoute,
 };
+use latido_platform::subnet::subnet_v4;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// The IPv4 next hop of an uplink.
@@ -77,7 +78,7 @@ impl NetSnapshot {
             networks.iter().find(|network| gateway.is_some_and(|it| contains(**network, it)));
         // Use /32 for a point-to-point link or a router outside the local subnets.
         let (own, bits) = near.copied().unwrap_or((first.0, 32));
-        let network = (masked(own, bits), bits);
+        let network = (subnet_v4(own, bits).network(), bits);
         let mac = link.mac.filter(|_| !link.no_arp);
         Ok(NextHop { index: link.index, route, gateway, own, network, mac })
     }
@@ -265,26 +266,7 @@ fn network(address: &IfAddress) -> Option<(Ipv4Addr, u8)> {
     }
 }
 
-fn masked(address: Ipv4Addr, bits: u8) -> Ipv4Addr {
-    let host = u32::MAX.checked_shr(bits.into()).unwrap_or(0);
-    Ipv4Addr::from(u32::from(address) & !host)
-}
-
 /// Whether an address belongs to a network.
 pub(super) fn contains((address, bits): (Ipv4Addr, u8), other: Ipv4Addr) -> bool {
-    masked(address, bits) == masked(other, bits)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_network_has_its_addresses_and_no_others() {
-        let network = (Ipv4Addr::new(192, 168, 1, 10), 24);
-        assert!(contains(network, Ipv4Addr::new(192, 168, 1, 254)));
-        assert!(!contains(network, Ipv4Addr::new(192, 168, 2, 10)));
-        assert!(contains((network.0, 0), Ipv4Addr::new(9, 9, 9, 9)));
-        assert!(!contains((network.0, 32), Ipv4Addr::new(192, 168, 1, 11)));
-    }
+    subnet_v4(address, bits).contains(&other)
 }

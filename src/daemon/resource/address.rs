@@ -7,8 +7,9 @@ use latido_messages::{Message, msg};
 use latido_platform::netlink::{
     Flags, IfAddress, Interface, Ipv4Setting, Lifetime, NetlinkResult, NetlinkSocket, TableRoute,
 };
+use latido_platform::subnet::subnet_v4;
 use latido_platform::virtual_mac;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 
 /// The index of the loopback interface. Addresses on it are ignored unless it is configured: real
 /// servers behind a load balancer keep their service address there.
@@ -204,7 +205,7 @@ pub(super) fn resolve(
     };
     let broadcast = match (ip, wanted.broadcast) {
         (_, Some(broadcast)) => Some(broadcast),
-        (IpAddr::V4(v4), None) if prefix < 31 => Some(usual_broadcast(v4, prefix).into()),
+        (IpAddr::V4(v4), None) if prefix < 31 => Some(subnet_v4(v4, prefix).broadcast().into()),
         _ => None,
     };
     let flags = match ip {
@@ -298,23 +299,4 @@ fn is_in_wider_subnet(socket: &mut NetlinkSocket, ip: IpAddr, prefix: u8, index:
 
 pub(super) fn on_link(route: &latido_platform::netlink::KernelRoute, index: u32) -> bool {
     route.index == index && route.gateway.is_none() && !route.local && route.prefix > 0
-}
-
-fn usual_broadcast(address: Ipv4Addr, prefix: u8) -> Ipv4Addr {
-    let host = u32::MAX.checked_shr(prefix.into()).unwrap_or(0);
-    Ipv4Addr::from(u32::from(address) | host)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_usual_broadcast_address() {
-        let of = |prefix| usual_broadcast(Ipv4Addr::new(192, 168, 9, 20), prefix);
-        assert_eq!(of(24), Ipv4Addr::new(192, 168, 9, 255));
-        assert_eq!(of(30), Ipv4Addr::new(192, 168, 9, 23));
-        assert_eq!(of(0), Ipv4Addr::BROADCAST);
-        assert_eq!(of(32), Ipv4Addr::new(192, 168, 9, 20));
-    }
 }

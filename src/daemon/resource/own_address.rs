@@ -7,9 +7,9 @@
 use latido_core::time::Instant;
 use latido_driver::machine::is_own_address;
 use latido_platform::netlink::{Flags, IfAddress, Interface, NetlinkSocket, Scope};
+use latido_platform::subnet::subnet;
 use latido_platform::thread::lock;
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 
 /// The machine's own address that an interface is expected to have.
@@ -55,10 +55,7 @@ impl ExpectedAddresses {
 /// `all` is in the kernel's order.
 pub(super) fn is_floating_first(all: &[IfAddress], index: u32) -> bool {
     let here = || all.iter().filter(move |it| it.index == index && it.address.is_ipv4());
-    let subnet = |it: &IfAddress| match it.address {
-        IpAddr::V4(ip) => (it.prefix, u64::from(ip.to_bits()) >> (32 - it.prefix.min(32))),
-        IpAddr::V6(_) => (0, 0),
-    };
+    let subnet = |it: &IfAddress| subnet(it.address, it.prefix).trunc();
     let is_primary =
         |it: &&IfAddress| !it.is_the_machines() && !it.flags.contains(Flags::SECONDARY);
     let leads = here().find(|it| it.scope == Scope::Global).is_some_and(|it| !it.is_the_machines());

@@ -2,6 +2,7 @@
 use latido_api::Client;
 use latido_api::report::Report;
 use latido_config::{ConfigSource, NodeConfig};
+use latido_platform::process_list::ListedProcess;
 use std::path::{Path, PathBuf};
 
 /// A running daemon.
@@ -33,9 +34,13 @@ impl RunningNode {
 
     /// Its state directory.
     pub fn state_dir(&self) -> Option<PathBuf> {
-        let arguments = std::fs::read_to_string(format!("/proc/{}/cmdline", self.status.pid));
-        let option = |word: &str| Some(self.absolute(word.strip_prefix("--state-dir=")?.as_ref()));
-        arguments.ok()?.split('\0').find_map(option)
+        let arguments = self.process()?.arguments();
+        let dir = arguments.iter().find_map(|it| it.to_str()?.strip_prefix("--state-dir="))?;
+        Some(self.absolute(dir.as_ref()))
+    }
+
+    fn process(&self) -> Option<ListedProcess> {
+        ListedProcess::of(self.status.pid.try_into().ok()?)
     }
 
     /// A path of its command line, which may be relative to its working directory.
@@ -46,7 +51,6 @@ impl RunningNode {
 
     /// The file from which its program was started.
     pub fn program(&self) -> Option<PathBuf> {
-        let link = std::fs::read_link(format!("/proc/{}/exe", self.status.pid)).ok()?;
-        Some(link.to_str()?.trim_end_matches(" (deleted)").into())
+        self.process()?.executable()
     }
 }

@@ -1,15 +1,7 @@
 //! Other processes that use a serial port, and the state of its modem lines.
+use latido_platform::process_list::{ListedProcess, holders};
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
-
-/// A process that has the device open.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DeviceHolder {
-    /// Its process id.
-    pub pid: u32,
-    /// Its command name.
-    pub name: String,
-}
+use std::path::Path;
 
 /// The modem input lines, which the remote end drives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,26 +15,11 @@ pub struct LineLevels {
 }
 
 /// Another process that has the device open, under any path.
-pub fn holder(device: &Path) -> Option<DeviceHolder> {
+pub fn holder(device: &Path) -> Option<ListedProcess> {
     let wanted = std::fs::metadata(device).ok()?;
-    let same = |path: PathBuf| {
-        // The master side of a pseudo-terminal is a different device.
-        std::fs::metadata(path).is_ok_and(|it| it.rdev() == wanted.rdev() && wanted.rdev() != 0)
-    };
-    let processes = std::fs::read_dir("/proc").ok()?.flatten();
-    for process in processes {
-        let name = process.file_name();
-        let Some(pid) = name.to_str().and_then(|name| name.parse::<u32>().ok()) else { continue };
-        if pid == std::process::id() {
-            continue;
-        }
-        let Ok(files) = std::fs::read_dir(process.path().join("fd")) else { continue };
-        if files.flatten().any(|file| same(file.path())) {
-            let name = std::fs::read_to_string(process.path().join("comm")).unwrap_or_default();
-            return Some(DeviceHolder { pid, name: name.trim().to_owned() });
-        }
-    }
-    None
+    // The master side of a pseudo-terminal is a different device.
+    let is_it = |link: &Path| std::fs::metadata(link).is_ok_and(|it| it.rdev() == wanted.rdev());
+    holders(is_it).next().filter(|_| wanted.rdev() != 0)
 }
 
 /// Whether the device is a kernel console.

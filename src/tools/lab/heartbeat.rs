@@ -9,6 +9,7 @@ use super::pair::{ConfigFormat, Pair, PairLink};
 use super::plan::{CLIENT, CROSSOVER, Cable, LAN, LabPlan, Machine, MachinePort, Network, Switch};
 use super::{Lab, Node};
 use latido_config::{ConfigSource, Diagnostic, Failback, Medium, NodeConfig, ResourceSpec};
+use latido_platform::subnet::subnet_v4;
 use std::fmt::Write as _;
 use std::fs;
 use std::io::Write as _;
@@ -363,15 +364,14 @@ fn own_addresses(
             _ => None,
         })
     };
-    let mask = u32::MAX.checked_shl(32 - u32::from(virtual_address.1)).unwrap_or(0);
-    let network = u32::from(virtual_address.0) & mask;
-    let inside = |address: &Ipv4Addr| u32::from(*address) & mask == network;
+    let subnet = subnet_v4(virtual_address.0, virtual_address.1);
+    let inside = |address: &Ipv4Addr| subnet.contains(address);
     let second = peer_of(&configs[0]).filter(inside);
     let first = peer_of(&configs[1]).filter(inside).filter(|address| Some(*address) != second);
     let mut taken = vec![virtual_address.0];
     taken.extend([first, second].into_iter().flatten());
     let mut free = move || {
-        let mut candidates = (network + 1..).map(Ipv4Addr::from);
+        let mut candidates = (subnet.network().to_bits() + 1..).map(Ipv4Addr::from);
         let address = candidates.find(|address| !taken.contains(address));
         let address = address.unwrap_or(virtual_address.0);
         taken.push(address);

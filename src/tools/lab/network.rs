@@ -4,6 +4,7 @@ use super::namespace::Namespace;
 use super::plan::Switch;
 use super::relay::RelaySwitch;
 use latido_platform::netlink::{self, IfAddress, LinkKind, NetlinkSocket};
+use latido_platform::subnet::subnet_v4;
 use latido_platform::tap::Tap;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -257,8 +258,7 @@ fn set_up_machine(namespace: &Namespace, plug: &Plug) -> LabResult<()> {
             address.flags = netlink::Flags::NODAD;
         }
         if let (IpAddr::V4(v4), 1..=30) = (address.address, *prefix) {
-            let host_bits = u32::MAX >> prefix;
-            address.broadcast = Some(IpAddr::from((u32::from(v4) | host_bits).to_be_bytes()));
+            address.broadcast = Some(subnet_v4(v4, *prefix).broadcast().into());
         }
         netlink.0.add_address(&address).doing("its address")?;
     }

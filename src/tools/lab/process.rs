@@ -1,6 +1,7 @@
 //! Inspection of processes through `/proc`, as the laboratory's own PID namespace sees them.
-use super::error::{ErrorContext, LabError, LabResult};
-use std::fs;
+use super::error::{LabError, LabResult};
+use latido_platform::process_list::pids;
+use procfs::process::Process;
 use std::time::Duration;
 
 /// A process of a node.
@@ -20,12 +21,7 @@ pub struct NodeProcess {
 
 /// All descendants of `root`, excluding `root` itself, with parents before their children.
 pub fn descendants(root: i32) -> Vec<NodeProcess> {
-    let Ok(entries) = fs::read_dir("/proc") else { return Vec::new() };
-    let all: Vec<NodeProcess> = entries
-        .flatten()
-        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
-        .filter_map(read)
-        .collect();
+    let all: Vec<NodeProcess> = pids().filter_map(read).collect();
     let mut family = vec![root];
     let mut found = Vec::new();
     let mut next = 0;
@@ -40,22 +36,14 @@ pub fn descendants(root: i32) -> Vec<NodeProcess> {
 }
 
 fn read(pid: i32) -> Option<NodeProcess> {
-    let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
-    let field = |name: &str| {
-        status.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':')).map(str::trim)
-    };
-    let command = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-    let command = command
-        .split(|&byte| byte == 0)
-        .filter(|word| !word.is_empty())
-        .map(|word| String::from_utf8_lossy(word).into_owned())
-        .collect();
+    let process = Process::new(pid).ok()?;
+    let status = process.status().ok()?;
     Some(NodeProcess {
         pid,
-        inner_pid: field("NSpid").and_then(|all| all.split('\t').next_back()?.parse().ok())?,
-        parent: field("PPid")?.parse().ok()?,
-        command,
-        state: field("State")?.chars().next()?,
+        inner_pid: *status.nspid?.last()?,
+        parent: status.ppid,
+        command: process.cmdline().unwrap_or_default(),
+        state: status.state.chars().next()?,
     })
 }
 
@@ -75,45 +63,26 @@ pub struct Usage {
 /// # Errors
 /// The process has exited or is not visible in `/proc`.
 pub fn usage(pid: i32) -> LabResult<Usage> {
-    let read = |name: &str| {
-        fs::read_to_string(format!("/proc/{pid}/{name}"))
-            .doing(format!("reading /proc/{pid}/{name}"))
+    let read = || -> procfs::ProcResult<Usage> {
+        let process = Process::new(pid)?;
+        let times = process.tasks()?.flatten().filter_map(|task| task.schedstat().ok());
+        let mut cpu = Duration::from_nanos(times.map(|it| it.sum_exec_runtime).sum());
+        if cpu.is_zero() {
+            let stat = process.stat()?;
+            cpu = Duration::from_millis(
+                (stat.utime + stat.stime) * 1000 / procfs::ticks_per_second(),
+            );
+        }
+        let maps = process.smaps_rollup()?.memory_map_rollup;
+        let pss: u64 = maps.iter().filter_map(|it| it.extension.map.get("Pss")).sum();
+        Ok(Usage { cpu, pss_kib: pss >> 10 })
     };
-    let mut cpu = Duration::ZERO;
-    let tasks = fs::read_dir(format!("/proc/{pid}/task")).doing(format!("process {pid}"))?;
-    for task in tasks.flatten() {
-        let text = fs::read_to_string(task.path().join("schedstat")).unwrap_or_default();
-        let nanos = text.split(' ').next().and_then(|word| word.parse().ok()).unwrap_or(0);
-        cpu += Duration::from_nanos(nanos);
-    }
-    if cpu.is_zero() {
-        cpu = cpu_of_stat(&read("stat")?)
-            .ok_or_else(|| LabError::new(format!("cannot parse /proc/{pid}/stat")))?;
-    }
-    let pss_kib = read("smaps_rollup")?
-        .lines()
-        .find_map(|line| line.strip_prefix("Pss:")?.trim().strip_suffix(" kB")?.parse().ok())
-        .ok_or_else(|| LabError::new(format!("/proc/{pid}/smaps_rollup has no Pss line")))?;
-    Ok(Usage { cpu, pss_kib })
-}
-
-/// Sums fields 14 and 15 of `/proc/PID/stat` (proc(5)), which are in ticks of 10 ms. The process
-/// name before them may contain parentheses.
-fn cpu_of_stat(stat: &str) -> Option<Duration> {
-    let mut fields = stat.get(stat.rfind(')')? + 1..)?.split_whitespace().skip(11);
-    let ticks = fields.next()?.parse::<u64>().ok()? + fields.next()?.parse::<u64>().ok()?;
-    Some(Duration::from_millis(ticks * 10))
+    read().map_err(|error| LabError::new(format!("process {pid}: {error}")))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_name_with_brackets_does_not_shift_the_fields() {
-        let stat = "7 (a) b)) S 1 7 7 0 -1 4194560 100 0 0 0 12 5 0 0 20 0 1 0 99 0 0";
-        assert_eq!(cpu_of_stat(stat), Some(Duration::from_millis(170)));
-    }
 
     #[test]
     fn a_child_is_found_with_its_command() {

@@ -4,6 +4,7 @@
 use latido_config::diagnostic::{Diagnostics, Located};
 use latido_config::raw::{RawGroup, RawResource};
 use latido_config::{AddressConfig, ResourceSpec};
+use latido_platform::subnet::subnet_v4;
 use std::net::{IpAddr, Ipv4Addr};
 
 /// Scripts that manage the uplink.
@@ -76,14 +77,13 @@ fn uplink_tables(
     };
     let said = |(address, bits): (Ipv4Addr, u8)| format!(", address = \"{address}/{bits}\"");
     for router in routers.filter(Ipv4Addr::is_private).take(3) {
-        let near =
-            address.take_if(|(address, bits)| network(*address, *bits) == network(router, *bits));
+        let near = address.take_if(|(address, bits)| subnet_v4(*address, *bits).contains(&router));
         let rest = format!(", gateway = \"{router}\"{}", near.map(said).unwrap_or_default());
         ways.push(uplink(ways.len(), rest));
     }
     // The router is usually the first host in the network.
     let usual = |(address, bits): (Ipv4Addr, u8)| {
-        let first = Ipv4Addr::from_bits((network(address, bits) << (32 - u32::from(bits))) + 1);
+        let first = subnet_v4(address, bits).hosts().next().unwrap_or(address);
         format!(", gateway = \"{first}\"{}", said((address, bits)))
     };
     let odd = |bits: u8| !(8..=30).contains(&bits);
@@ -98,8 +98,4 @@ fn v4(address: &AddressConfig) -> Option<(Ipv4Addr, u8, Option<String>)> {
     let label = address.label.as_ref().and_then(|label| label.split(':').next());
     let interface = address.interface.clone().or_else(|| label.map(str::to_owned));
     Some((own, address.prefix.unwrap_or(24), interface))
-}
-
-fn network(address: Ipv4Addr, bits: u8) -> u32 {
-    address.to_bits().checked_shr(32 - u32::from(bits.min(32))).unwrap_or(0)
 }

@@ -6,7 +6,8 @@ use super::tables::NodeTable;
 use super::virtual_mac;
 use latido_config::parse_route;
 use latido_platform::neighbour;
-use std::net::{IpAddr, Ipv4Addr};
+use latido_platform::subnet::subnet_v4;
+use std::net::IpAddr;
 
 pub(super) const LISTS: &[&str] = &["virtual_ipaddress", "virtual_ipaddress_excluded"];
 const OPTIONS_LOST: &[&str] = &[
@@ -120,8 +121,7 @@ fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
             ("dev", name, _) => device = name,
             ("label", name, _) => label = name,
             ("brd" | "broadcast", "+", IpAddr::V4(address)) => {
-                let hosts = u32::MAX.checked_shr(bits.into()).filter(|hosts| *hosts > 1);
-                let last = hosts.map(|hosts| Ipv4Addr::from(address.to_bits() | hosts));
+                let last = (bits < 31).then(|| subnet_v4(address, bits).broadcast());
                 broadcast = last.map(|last| last.to_string()).unwrap_or_default();
             }
             ("brd" | "broadcast", value, _) if value != "-" => broadcast = value.to_owned(),

@@ -137,7 +137,7 @@ pub struct Persistence {
 impl Persistence {
     /// The prefix as an IPv4 netmask.
     pub(crate) fn netmask(self) -> Ipv4Addr {
-        Ipv4Addr::from(!u32::MAX.checked_shr(self.prefix.into()).unwrap_or(0))
+        crate::subnet::subnet_v4(Ipv4Addr::UNSPECIFIED, self.prefix).netmask()
     }
 }
 

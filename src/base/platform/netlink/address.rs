@@ -124,8 +124,7 @@ impl IfAddress {
 
     /// Whether another address is in its subnet.
     pub fn subnet_contains(&self, other: IpAddr) -> bool {
-        let subnet = |address| super::TableRoute::new(address, self.prefix).to();
-        self.address.is_ipv4() == other.is_ipv4() && subnet(self.address) == subnet(other)
+        crate::subnet::subnet(self.address, self.prefix).contains(&other)
     }
 }
 

@@ -7,6 +7,7 @@ use super::route::{
     RTNEXTHOP, family,
 };
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NetlinkResult, NetlinkSocket};
+use crate::subnet::subnet;
 use latido_messages::{Message, msg};
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -85,7 +86,7 @@ impl TableRoute {
         header[7] = libc::RTN_UNICAST;
         let mut route = TableRoute { header, attributes: Vec::new() };
         if prefix > 0 {
-            route.set_ip(RTA_DST, Some(masked(network, prefix)));
+            route.set_ip(RTA_DST, Some(subnet(network, prefix).network()));
         }
         route
     }
@@ -331,21 +332,6 @@ fn clear_status_flags(next_hops: &mut [u8]) {
             *flags &= RTNH_F_ONLINK;
         }
         at += length.next_multiple_of(4);
-    }
-}
-
-/// Returns `address` with its host bits cleared.
-fn masked(address: IpAddr, prefix: u8) -> IpAddr {
-    let rest = u32::from(prefix);
-    match address {
-        IpAddr::V4(v4) => {
-            let host = u32::MAX.checked_shr(rest).unwrap_or(0);
-            Ipv4Addr::from(u32::from(v4) & !host).into()
-        }
-        IpAddr::V6(v6) => {
-            let host = u128::MAX.checked_shr(rest).unwrap_or(0);
-            Ipv6Addr::from(u128::from(v6) & !host).into()
-        }
     }
 }
 

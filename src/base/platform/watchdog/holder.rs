@@ -1,4 +1,5 @@
 //! Lookup of the process that has a watchdog device open.
+use crate::process_list::ListedProcess;
 use crate::systemd;
 use std::fmt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
@@ -35,16 +36,9 @@ impl fmt::Display for WatchdogHolder {
 /// and `/dev/watchdog0` are the same device.
 pub fn holder(device: &Path) -> Option<WatchdogHolder> {
     let wanted = number(device)?;
-    let processes = std::fs::read_dir("/proc").ok()?.flatten();
-    let mut pids: Vec<u32> =
-        processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect();
-    pids.sort_unstable();
-    let pid = pids.into_iter().find(|pid| {
-        let open = std::fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
-        open.map(|entry| entry.path()).any(|path| number(&path) == Some(wanted))
-    })?;
-    let name = std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
-    Some(WatchdogHolder { pid, name: name.trim().to_owned() })
+    let is_holder = |it: &ListedProcess| it.descriptors().any(|link| number(&link) == Some(wanted));
+    let ListedProcess { pid, name, .. } = ListedProcess::in_all_namespaces().find(is_holder)?;
+    Some(WatchdogHolder { pid: pid.unsigned_abs(), name })
 }
 
 /// The watchdog timeout that systemd uses, or 60 s if it is unknown. Needed where sysfs lacks it,

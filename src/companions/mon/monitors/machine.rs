@@ -4,6 +4,7 @@ use latido_checks::{CheckError, CheckResult};
 use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::mount_table::MountTable;
+use latido_platform::process_list::{ListedProcess, pids, stat};
 use std::path::Path;
 
 /// Linux truncates process names to this many bytes.
@@ -15,10 +16,7 @@ const INTERPRETERS: [&str; 6] = ["perl", "python", "python3", "python3.9", "lua5
 /// Checks process counts such as `named:1-2` or `sshd:1-`. With `as_ps`, zombies count and a bound
 /// of 0 means no bound, as in Debian's `ps.monitor`.
 pub(super) fn processes(wanted: &[String], as_ps: bool) -> Vec<CheckResult> {
-    let all = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-    let all =
-        all.filter(|it| it.file_name().to_string_lossy().starts_with(|c: char| c.is_ascii_digit()));
-    let names: Vec<String> = all.filter_map(|entry| process_name(&entry.path(), as_ps)).collect();
+    let names: Vec<String> = pids().filter_map(|pid| process_name(pid, as_ps)).collect();
     let one = |word: &String| {
         let (name, counts) = word.rsplit_once(':').unwrap_or((word, "1-"));
         let (least, most) = counts.split_once('-').unwrap_or((counts, counts));
@@ -36,20 +34,17 @@ pub(super) fn processes(wanted: &[String], as_ps: bool) -> Vec<CheckResult> {
     wanted.iter().map(one).collect()
 }
 
-fn process_name(process: &Path, as_ps: bool) -> Option<String> {
-    let read =
-        |file| Some(String::from_utf8_lossy(&std::fs::read(process.join(file)).ok()?).into());
-    let stat: String = read("stat")?;
-    let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
+fn process_name(pid: i32, as_ps: bool) -> Option<String> {
+    let stat = stat(pid)?;
     if !as_ps {
-        return (!rest.starts_with('Z')).then(|| name.to_owned());
+        return (stat.state != 'Z').then_some(stat.comm);
     }
-    let name = name.rsplit('/').next()?.split(' ').next()?;
+    let name = stat.comm.rsplit('/').next()?.split(' ').next()?;
     if !INTERPRETERS.contains(&name) {
         return Some(name.to_owned());
     }
-    let line = read("cmdline")?;
-    Some(line.split(['\0', ' ']).nth(1)?.rsplit('/').next()?.to_owned())
+    let line = ListedProcess::of(pid)?.arguments().join(" ".as_ref());
+    Some(line.to_string_lossy().split(' ').nth(1)?.rsplit('/').next()?.to_owned())
 }
 
 /// Checks free space, in the syntax of Debian's `freespace.monitor`: `/var:10%`, `/var:500000`

@@ -2,6 +2,7 @@
 //! opening it and taking the peer's frames.
 use latido_config::{Link, Medium};
 use latido_messages::{Message, msg, printable_with};
+use latido_platform::process_list::{ListedProcess, holders};
 use latido_platform::thread::lock;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -46,22 +47,15 @@ impl PortUsers {
 
     fn search(&self) -> Option<Message> {
         let real = fs::canonicalize(&self.device).ok()?;
-        let entries = fs::read_dir("/proc").ok()?.flatten();
-        let mut pids = entries.filter_map(|it| it.file_name().to_str()?.parse::<u32>().ok());
-        let pid = pids.find(|pid| *pid != std::process::id() && uses(*pid, &real))?;
-        let name = fs::read_to_string(format!("/proc/{pid}/comm")).ok()?;
+        let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
+        // Compare names first: `stat` would hang on a dead NFS server's files.
+        let is_it = |link: &Path| {
+            fs::read_link(link).is_ok_and(|name| name == real) && identity(link) == identity(&real)
+        };
+        // Skip a program that provides the port, such as socat: it holds it open without reading.
+        let provides = |it: &ListedProcess| it.open_files().any(|name| name.ends_with("ptmx"));
+        let ListedProcess { pid, name, .. } = holders(is_it).find(|it| !provides(it))?;
         let name = printable_with(&name, "");
         Some(msg!(link_port_shared, name, pid, device = self.device))
     }
-}
-
-fn uses(pid: u32, device: &Path) -> bool {
-    let entries = fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
-    // Compare names first: `stat` would hang on a dead NFS server's files.
-    let open: Vec<_> =
-        entries.filter_map(|it| Some((fs::read_link(it.path()).ok()?, it))).collect();
-    let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
-    // Skip a program that provides the port, such as socat: it holds it open without reading.
-    !open.iter().any(|(name, _)| name.ends_with("ptmx"))
-        && open.iter().any(|(name, fd)| name == device && identity(&fd.path()) == identity(device))
 }

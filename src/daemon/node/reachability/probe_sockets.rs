@@ -5,6 +5,7 @@ use latido_config::{AddressConfig, Link as ConfiguredLink, NodeConfig, Resource,
 use latido_core::id::{GroupId, LinkId};
 use latido_platform::neighbour::{self, AddressHolder};
 use latido_platform::netlink::{IfAddress, Interface, NetlinkSocket};
+use latido_platform::subnet::subnet_v4;
 use latido_platform::{neighbour_query, packet};
 use log::{debug, warn};
 use std::io;
@@ -337,7 +338,7 @@ fn free(
 fn member(address: IpAddr, prefix: u8, step: u32) -> Option<IpAddr> {
     match address {
         IpAddr::V4(v4) => {
-            let hosts = u32::MAX.checked_shr(prefix.into()).unwrap_or(0);
+            let hosts = subnet_v4(v4, prefix).hostmask().to_bits();
             let host = hosts.checked_sub(step.wrapping_mul(37) & hosts)?;
             let whole = host != 0 && host != hosts;
             whole.then(|| Ipv4Addr::from(u32::from(v4) & !hosts | host).into())

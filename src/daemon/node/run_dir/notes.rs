@@ -65,14 +65,8 @@ pub fn take_uncopied(dir: &Path, group: &str) -> Option<String> {
 /// A process's start time in clock ticks since boot (proc_pid_stat(5), field 22), or `None` if it
 /// has exited.
 pub(super) fn start_time(pid: u32) -> Option<u64> {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name is in parentheses, and may itself contain any character.
-    let mut fields = stat.get(stat.rfind(')')? + 1..)?.split_ascii_whitespace();
-    let state = fields.next()?;
-    if matches!(state, "Z" | "X") {
-        return None;
-    }
-    fields.nth(18)?.parse().ok()
+    let stat = latido_platform::process_list::stat(pid.try_into().ok()?)?;
+    (!matches!(stat.state, 'Z' | 'X')).then_some(stat.starttime)
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The processes that keep a file system busy with a working directory, open file or executable.
 use latido_messages::{Message, msg, printable_with};
 use latido_platform::mount_table::{MountTable, Mounted};
+use latido_platform::process_list::{ListedProcess, has_our_pids};
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,7 +51,7 @@ pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
         ids.extend(table.iter().flat_map(MountTable::iter).filter(same).map(|one| one.id));
     }
     let disks: BTreeSet<(u32, u32)> = mounts.iter().map(|one| one.disk).collect();
-    let holder = |pid: &i32| Some(processes.holder(*pid, how(*pid, &ids, &disks)?));
+    let holder = |it| Some(processes.holder(it, how(it, &ids, &disks)?));
     processes.all.iter().filter_map(holder).collect()
 }
 
@@ -65,33 +66,27 @@ pub(super) fn elsewhere(wanted: impl Fn(&Mounted) -> bool) -> Option<(i32, Mount
 }
 
 /// Returns the entry of `/proc/PID` that shows how the process keeps a mount busy.
-fn how(pid: i32, mounts: &BTreeSet<u64>, disks: &BTreeSet<(u32, u32)>) -> Option<&'static str> {
-    let process = PathBuf::from(format!("/proc/{pid}"));
+fn how(
+    process: &ListedProcess,
+    mounts: &BTreeSet<u64>,
+    disks: &BTreeSet<(u32, u32)>,
+) -> Option<&'static str> {
+    let dir = PathBuf::from(format!("/proc/{}", process.pid));
     let is_there = |path: &Path| mount_of(path).is_some_and(|id| mounts.contains(&id));
     let links = ["cwd", "root", "exe"];
-    if let Some(how) = links.into_iter().find(|link| is_there(&process.join(link))) {
+    if let Some(how) = links.into_iter().find(|link| is_there(&dir.join(link))) {
         return Some(how);
     }
-    let open = std::fs::read_dir(process.join("fd")).into_iter().flatten().flatten();
-    if open.into_iter().any(|file| is_there(&file.path())) {
+    if process.descriptors().any(|link| is_there(&link)) {
         return Some("fd");
     }
-    let maps = std::fs::read(process.join("maps")).unwrap_or_default();
-    let is_mapped = |line: &[u8]| {
-        let line = String::from_utf8_lossy(line);
-        let mut words = line.split_ascii_whitespace();
-        let (range, disk) = (words.next()?, words.nth(2)?);
-        let (major, minor) = disk.split_once(':')?;
-        let number = |text| u32::from_str_radix(text, 16).ok();
-        let known = disks.contains(&(number(major)?, number(minor)?));
-        (known && is_there(&process.join("map_files").join(range))).then_some("maps")
-    };
-    maps.split(|byte| *byte == b'\n').find_map(is_mapped)
+    let mut maps = process.mapped_files().into_iter();
+    maps.any(|it| disks.contains(&it.disk) && is_there(&it.link)).then_some("maps")
 }
 
 /// All processes that /proc shows.
 struct Processes {
-    all: Vec<i32>,
+    all: Vec<ListedProcess>,
     /// Processes in other mount namespaces, by namespace.
     elsewhere: BTreeMap<PathBuf, Vec<i32>>,
     /// This executable and the ancestors of this process.
@@ -102,15 +97,10 @@ struct Processes {
 impl Processes {
     fn read() -> Processes {
         let own = std::fs::read_link("/proc/thread-self/ns/mnt").ok();
-        let me = std::process::id() as i32;
-        // /proc may belong to another PID namespace, where our PIDs refer to unrelated processes.
-        let seen = std::fs::read_link("/proc/self").ok();
-        let is_ours = seen.is_some_and(|link| link == Path::new(&me.to_string()));
-        let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-        let pid = |entry: std::fs::DirEntry| entry.file_name().to_str()?.parse().ok();
-        let all: Vec<i32> = entries.filter_map(pid).filter(|_| is_ours).collect();
+        let all = has_our_pids().then(ListedProcess::in_all_namespaces);
+        let all = Vec::from_iter(all.into_iter().flatten());
         let mut elsewhere = BTreeMap::<PathBuf, Vec<i32>>::new();
-        for pid in &all {
+        for ListedProcess { pid, .. } in &all {
             match std::fs::read_link(format!("/proc/{pid}/ns/mnt")) {
                 Ok(space) if own.as_ref() != Some(&space) => {
                     elsewhere.entry(space).or_default().push(*pid);
@@ -118,27 +108,15 @@ impl Processes {
                 _ => {}
             }
         }
-        let ancestors = std::iter::successors(Some(me), |pid| parent(*pid)).collect();
-        Processes { all, elsewhere, program: program(me), ancestors }
+        let me = ListedProcess::of(std::process::id() as i32);
+        let program = me.as_ref().and_then(ListedProcess::executable);
+        let ancestors = std::iter::successors(me, |it| ListedProcess::of(it.parent));
+        Processes { all, elsewhere, program, ancestors: ancestors.map(|it| it.pid).collect() }
     }
 
-    fn holder(&self, pid: i32, how: &'static str) -> MountHolder {
-        let name = std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
-        let name = printable_with(name.trim_end(), "?");
-        let ours = self.program.is_some() && program(pid) == self.program;
+    fn holder(&self, process: &ListedProcess, how: &'static str) -> MountHolder {
+        let (pid, name) = (process.pid, printable_with(&process.name, "?"));
+        let ours = self.program.is_some() && process.executable() == self.program;
         MountHolder { pid, name, how, spared: pid == 1 || ours || self.ancestors.contains(&pid) }
     }
-}
-
-/// The executable of a process, even if an upgrade has replaced it.
-fn program(pid: i32) -> Option<PathBuf> {
-    let path = std::fs::read_link(format!("/proc/{pid}/exe")).ok()?;
-    let text = path.to_str()?;
-    Some(text.strip_suffix(" (deleted)").unwrap_or(text).into())
-}
-
-fn parent(pid: i32) -> Option<i32> {
-    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
-    let parent = status.lines().find_map(|line| line.strip_prefix("PPid:"))?;
-    parent.trim().parse().ok().filter(|parent| *parent > 0)
 }

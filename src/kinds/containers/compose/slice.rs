@@ -6,6 +6,7 @@ use super::container::{Container, StartedContainer};
 use latido_config::{Compose, Durability, StateFile, name_hash};
 use latido_driver::{ActionDeadline, NativeResult};
 use latido_messages::{Message, msg};
+use latido_platform::process_list::{control_group, pids};
 use latido_platform::process_tree::Family;
 use latido_platform::systemd;
 use std::collections::BTreeSet;
@@ -54,13 +55,8 @@ impl ContainerSlice {
     pub(super) fn control_groups(&self) -> BTreeSet<String> {
         let ids = self.record("ids").load().unwrap_or_default();
         let ids: Vec<&str> = ids.lines().filter(|id| id.len() == ID_LEN).collect();
-        let of_process = |entry: fs::DirEntry| {
-            let groups = fs::read_to_string(entry.path().join("cgroup")).ok()?;
-            let path = groups.lines().find_map(|line| line.strip_prefix("0::"))?;
-            container_group(path, &self.name, &ids)
-        };
-        let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
-        let mut found: BTreeSet<String> = processes.filter_map(of_process).collect();
+        let of_process = |pid| container_group(&control_group(pid)?, &self.name, &ids);
+        let mut found: BTreeSet<String> = pids().filter_map(of_process).collect();
         // Skip control groups with only zombies, which a hung container engine may leave.
         found.retain(|path| Family::at(path).is_some_and(|family| !family.is_empty()));
         found

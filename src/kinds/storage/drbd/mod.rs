@@ -11,6 +11,7 @@ use crate::volume::{self, VolumeRecord};
 pub use events::DrbdEvents;
 use latido_config::Rule;
 use latido_messages::{Message, msg};
+use latido_platform::process_list::holders;
 pub use release::{rejoin, release, unreleasable_file_system};
 pub use settings::DrbdSettings;
 use state::Ready;
@@ -240,16 +241,8 @@ fn users(minor: &str) -> Vec<Message> {
     };
     let above = entries(format!("/sys/block/drbd{minor}/holders"));
     let path = Path::new("/dev").join(format!("drbd{minor}"));
-    let opened = |pid: &String| {
-        let mut files =
-            std::fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
-        files.any(|file| std::fs::read_link(file.path()).is_ok_and(|target| target == path))
-    };
-    let processes = entries("/proc".to_owned()).filter(|name| name.parse::<u32>().is_ok());
-    let processes = processes.filter(opened).map(|pid| {
-        let name = std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
-        msg!(drbd_user_process, name = name.trim(), pid)
-    });
+    let processes = holders(|link| std::fs::read_link(link).is_ok_and(|target| target == path));
+    let processes = processes.map(|it| msg!(drbd_user_process, name = it.name, pid = it.pid));
     mounted.chain(above.map(|name| msg!(drbd_user_device, name))).chain(processes).collect()
 }
 

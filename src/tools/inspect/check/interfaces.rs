@@ -3,6 +3,7 @@
 use crate::Finding;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec, suggest};
 use latido_platform::netlink::{self, Interface, Ipv4Setting, NetlinkSocket};
+use latido_platform::subnet::subnet;
 use std::net::IpAddr;
 
 /// The interface index of `lo`.
@@ -96,24 +97,13 @@ impl LocalNetwork {
             .filter(|own| on.is_none_or(|index| own.index == index))
             .filter(|own| own.address != address && own.is_the_machines())
             .filter(|own| !own.address.is_loopback() && own.prefix < bits(own.address))
-            .filter(|own| same_network(own.address, address, own.prefix))
+            .filter(|own| subnet(own.address, own.prefix).contains(&address))
             .max_by_key(|own| own.prefix)
     }
 }
 
 fn bits(address: IpAddr) -> u8 {
     if address.is_ipv4() { 32 } else { 128 }
-}
-
-fn same_network(one: IpAddr, other: IpAddr, prefix: u8) -> bool {
-    let differ = match (one, other) {
-        (IpAddr::V4(one), IpAddr::V4(other)) => {
-            u128::from(u32::from(one) ^ u32::from(other)) << (u128::BITS - u32::BITS)
-        }
-        (IpAddr::V6(one), IpAddr::V6(other)) => u128::from(one) ^ u128::from(other),
-        _ => return false,
-    };
-    differ.leading_zeros() >= u32::from(prefix)
 }
 
 fn addresses(config: &NodeConfig) -> impl Iterator<Item = &AddressConfig> {
@@ -290,7 +280,7 @@ fn mask(wanted: &AddressConfig, here: &LocalNetwork) -> Option<Finding> {
         on.is_none_or(|index| other.index == index)
             && other.prefix == prefix
             && other.address != address
-            && same_network(other.address, address, prefix)
+            && subnet(address, prefix).contains(&other.address)
     };
     if own.prefix == prefix || here.addresses.iter().any(fits) {
         return None;
@@ -311,7 +301,7 @@ fn has_gateway(wanted: &AddressConfig, config: &NodeConfig) -> bool {
         route
             .via
             .zip(wanted.prefix)
-            .is_some_and(|(via, bits)| same_network(wanted.address, via, bits))
+            .is_some_and(|(via, bits)| subnet(via, bits).contains(&wanted.address))
     })
 }
 

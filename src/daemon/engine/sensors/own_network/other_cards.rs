@@ -118,10 +118,7 @@ fn own_addresses<'a>(
 }
 
 fn is_in_subnet(link: &Interface, address: Ipv4Addr, state: &NetworkState) -> bool {
-    own_addresses(link, state).any(|own| match own.address {
-        IpAddr::V4(ip) => (ip.to_bits() ^ address.to_bits()).leading_zeros() >= own.prefix.into(),
-        IpAddr::V6(_) => false,
-    })
+    own_addresses(link, state).any(|own| own.subnet_contains(address.into()))
 }
 
 /// Whether the machine may rely on this card to answer for an address on `lo` or on a dummy.
