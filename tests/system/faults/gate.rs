@@ -74,9 +74,21 @@ fn the_gate_closes_on_time_without_a_successor() {
         let daemon = pair.node("pi").daemon().expect("a daemon").pid;
         pair.node("pi").signal_family(daemon, signal);
         let struck = Instant::now();
-        std::thread::sleep(ms(600));
-        let late = pair.client().missed(struck + FAST.dead + ms(10), Instant::now() - ms(100));
-        assert_eq!(pair.holders(), ["pi"], "the address itself is still there");
+        // The kernel drops the address 0.6 to 1.3 s later. Only the time before that counts.
+        let mut held_until = struck;
+        pair.wait("the address to expire", || {
+            let now = Instant::now();
+            if pair.holders().is_empty() {
+                return Some(());
+            }
+            held_until = now;
+            None
+        });
+        let closed = struck + FAST.dead + ms(10);
+        assert!(held_until > closed, "the address itself outlasts the deadline");
+        // Leave time for the last answers to arrive.
+        std::thread::sleep(ms(100));
+        let late = pair.client().missed(closed, held_until);
         assert!(late.asked > 100 && late.served.is_empty(), "SIG{signal:?}: {late:?}");
     }
 }

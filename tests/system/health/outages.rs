@@ -185,7 +185,9 @@ fn an_outage_outlasts_the_restart_of_its_owners_engine() {
 
 #[test]
 fn a_killed_daemon_that_is_back_before_a_takeover_is_notified_as_the_cause() {
-    let (scene, site) = Site::pair(CHECK, "");
+    // The restart has to end within `dead`, also on a slow machine.
+    let timing = PAIR.timing.replace("dead=1s", "dead=10s");
+    let (scene, site) = Site::with_timing(&timing, CHECK, "");
     site.set(&scene, "pi", Flaw::Slow, true);
     // Closer outages would be one incident.
     scene.wait_status("pi", "it has served for a while", |status| {

@@ -1,6 +1,6 @@
 //! An nginx init script with injectable faults, and a receiver of notifications.
 use crate::world::web::Web;
-use crate::world::{NODES, PAIR, SOON, Scene, group_of};
+use crate::world::{Config, NODES, PAIR, SOON, Scene, group_of};
 use latido_lab::Exit;
 use rustix::process::Signal;
 use serde_json::Value;
@@ -80,12 +80,17 @@ impl Site {
 
     /// A pair whose group `web` runs on `pi`. `keys` are added to the server's resource.
     pub(crate) fn pair(keys: &str, tables: &str) -> (Scene, Site) {
+        Site::with_timing(PAIR.timing, keys, tables)
+    }
+
+    /// The same pair with another `[timing]`.
+    pub(crate) fn with_timing(timing: &str, keys: &str, tables: &str) -> (Scene, Site) {
         let scene = Scene::pair();
         let site = Site::install(&scene);
         let resources = format!("\"eth0\" }}, {}]", site.resource(keys));
         scene.toml(&format!(
             "{}[metrics]\n{VIEWS}{tables}",
-            PAIR.replace("\"eth0\" }]", &resources)
+            Config { timing, ..PAIR }.replace("\"eth0\" }]", &resources)
         ));
         scene.start_and_settle();
         wait_health(&scene, "serving", Some("pi"));
