@@ -741,7 +741,8 @@ mod as_root {
             fs::write(disk.join("file"), "").expect("written");
             let outbox = ground.open(&[]);
             let mut pi = Receiver::new(&outbox, "pi");
-            rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::empty()).expect("unmounted");
+            // The disk is busy for as long as the first scan is reading it.
+            until(|| rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::empty()).is_ok());
             while let Some(batch) = pi.read() {
                 assert_eq!((batch.entries.len(), batch.whole), (0, false), "{batch:?}");
             }
