@@ -377,7 +377,7 @@ impl Client {
         loop {
             let line = self.exchange_once(request)?;
             let is_busy = line.len() < 4096
-                && serde_json::from_str::<ControlReply>(&line)
+                && serde_json::from_slice::<ControlReply>(line.as_bytes())
                     .is_ok_and(|answer| answer.why.as_deref() == Some(TOO_MANY));
             if !is_busy || Instant::now() >= until {
                 return Ok(line);
@@ -412,7 +412,7 @@ impl Client {
     }
 
     fn read<T: serde::de::DeserializeOwned>(&self, line: &str) -> Result<T, ClientError> {
-        serde_json::from_str(line).map_err(|error| self.lost(error.into()))
+        serde_json::from_slice(line.as_bytes()).map_err(|error| self.lost(error.into()))
     }
 
     fn lost(&self, error: io::Error) -> ClientError {

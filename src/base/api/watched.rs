@@ -253,7 +253,7 @@ impl Overview {
     /// # Errors
     /// The reply is invalid.
     pub fn read(text: &str) -> Result<Overview, String> {
-        serde_json::from_str(text).map_err(|error| error.to_string())
+        serde_json::from_slice(text.as_bytes()).map_err(|error| error.to_string())
     }
 
     /// The watches, sorted by urgency and then by name.

@@ -221,5 +221,5 @@ pub fn request<T: DeserializeOwned>(mut witness: &UnixStream, request: &str) -> 
         io::ErrorKind::WouldBlock => io::ErrorKind::TimedOut.into(),
         _ => error,
     })?;
-    Ok(serde_json::from_str(&line)?)
+    Ok(serde_json::from_slice(line.as_bytes())?)
 }

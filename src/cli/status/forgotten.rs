@@ -22,7 +22,9 @@ pub(super) fn lines(report: Report, runtime_dir: &Path, language: Language) -> S
 
 /// Adds the field `forgotten_at_boot` to the daemon's line, whose other fields stay as they are.
 pub(super) fn add_to_json(line: String, runtime_dir: &Path) -> String {
-    let files = serde_json::from_str(&line).ok().and_then(|report| at_risk(report, runtime_dir));
+    let files = serde_json::from_slice(line.as_bytes())
+        .ok()
+        .and_then(|report| at_risk(report, runtime_dir));
     match (files, line.trim_end().strip_suffix('}')) {
         (Some(files), Some(fields)) => {
             format!("{fields},\"forgotten_at_boot\":{}}}\n", files.json())

@@ -94,7 +94,7 @@ fn serve(mut stream: UnixStream, groups: &Arc<SyncGroups>) -> io::Result<()> {
         "session" => return session(stream, rest, groups),
         "may" => {
             let (node, path) = rest.split_once(' ').unwrap_or_default();
-            let path: WirePath = serde_json::from_str(&format!("\"{path}\""))?;
+            let path: WirePath = serde_json::from_slice(format!("\"{path}\"").as_bytes())?;
             groups.may_read(node, &path.0).err().unwrap_or_else(|| "yes".to_owned())
         }
         "now" => groups.compare_now(rest),
@@ -128,7 +128,7 @@ fn limit(text: &str) -> (Duration, &str) {
 /// Serves a peer's receiver, which ssh has authenticated.
 fn session(mut stream: UnixStream, node: &str, groups: &Arc<SyncGroups>) -> io::Result<()> {
     let hello = line(&mut stream, LINE_MAX)?;
-    let hello: Hello = serde_json::from_str(&hello)?;
+    let hello: Hello = serde_json::from_slice(hello.as_bytes())?;
     let refused = match groups.outbox(&hello, node) {
         Ok((outbox, term)) => {
             stream.set_read_timeout(None)?;

@@ -101,7 +101,7 @@ impl EngineClient {
 }
 
 fn read_json<T: DeserializeOwned>(line: &str) -> Result<T, Message> {
-    serde_json::from_str(line).map_err(|error| error.to_string().into())
+    serde_json::from_slice(line.as_bytes()).map_err(|error| error.to_string().into())
 }
 
 async fn write(writer: &mut OwnedWriteHalf, request: &ControlRequest) -> Result<(), Message> {
@@ -127,10 +127,10 @@ async fn read(
         if !matches!(read, Ok(1..)) {
             return;
         }
-        let is_batch =
-            serde_json::from_str::<PushMarker>(&line).is_ok_and(|marker| marker.more.is_some());
+        let is_batch = serde_json::from_slice::<PushMarker>(line.as_bytes())
+            .is_ok_and(|marker| marker.more.is_some());
         if is_batch {
-            if let Ok(events) = serde_json::from_str(&line)
+            if let Ok(events) = serde_json::from_slice(line.as_bytes())
                 && batches.send(events).is_err()
             {
                 return;

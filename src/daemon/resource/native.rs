@@ -106,7 +106,7 @@ pub fn act(action: &str) -> u8 {
     let text = std::env::var(VARIABLE).unwrap_or_default();
     let seconds = std::env::var("LATIDO_TIMEOUT").ok().and_then(|text| text.parse().ok());
     let limit = ActionDeadline::within(Duration::from_secs(seconds.unwrap_or(60)));
-    let native: Result<Native, Message> = serde_json::from_str(&text)
+    let native: Result<Native, Message> = serde_json::from_slice(text.as_bytes())
         .map_err(|_| "this command is for internal use: see `latido --help`".into());
     match native.and_then(|native| native.act(action, limit)) {
         Ok(code) => code,

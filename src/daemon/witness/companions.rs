@@ -56,7 +56,7 @@ fn etcd(control: &WitnessControl, child: &mut SupervisedChild) {
         if request == STOPPING {
             return Ok(serde_json::to_string(&lock(&control.stopping).as_ref().map(|it| &it.0))?);
         }
-        let update: SeatUpdate = serde_json::from_str(request)?;
+        let update: SeatUpdate = serde_json::from_slice(request.as_bytes())?;
         log_seat(&last, &update);
         last = SeatUpdate { votes: Vec::new(), report: update.report.clone(), ..update };
         let (heard, predecessor) =

@@ -177,9 +177,9 @@ impl<'a> FilePlan<'a> {
             let old = old.file().map_or(Some(String::new()), CarriedFile::public_text);
             let texts = old.zip(new.file().and_then(CarriedFile::public_text));
             if let Some((old, new)) = texts.filter(|(old, new)| old != new) {
-                let diff = similar::TextDiff::from_lines(&old, &new);
-                let diff = diff.unified_diff().missing_newline_hint(false).to_string();
-                let lines = diff.lines().map(|line| line.replace('\t', "    "));
+                let diff = diffy::create_patch(&old, &new).to_string();
+                // The first two lines name the files.
+                let lines = diff.lines().skip(2).map(|line| line.replace('\t', "    "));
                 lines.for_each(|line| say(latido_messages::printable(&line).to_string().into()));
             }
         }

@@ -56,7 +56,7 @@ impl<'a> ClusterMember<'a> {
 
     pub(crate) fn witness_report(&self) -> Result<Option<WitnessReport>, String> {
         let output = self.machine.test(&["latido", "witness", "status", "--json"])?;
-        Ok(serde_json::from_str(&output.text).ok())
+        Ok(serde_json::from_slice(output.text.as_bytes()).ok())
     }
 
     /// The names of the groups that it owned.

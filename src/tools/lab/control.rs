@@ -28,7 +28,7 @@ impl Node {
         stream.write_all(line.as_bytes()).doing(doing())?;
         let mut reply = String::new();
         BufReader::new(stream.take(REPLY_MAX)).read_line(&mut reply).doing(doing())?;
-        serde_json::from_str(&reply).doing(format!("{}: reply {reply:?}", doing()))
+        serde_json::from_slice(reply.as_bytes()).doing(format!("{}: reply {reply:?}", doing()))
     }
 
     /// The daemon's status, as printed by `latido status --json`.

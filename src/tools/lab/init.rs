@@ -77,7 +77,8 @@ fn run(mut args: impl Iterator<Item = String>) -> LabResult<()> {
     rustix::process::set_parent_process_death_signal(Some(Signal::KILL))
         .doing("setting the parent-death signal")?;
     let machine = args.next().ok_or_else(|| LabError::new("for internal use by the laboratory"))?;
-    let machine: NodeSetup = serde_json::from_str(&machine).doing("reading the arguments")?;
+    let machine: NodeSetup =
+        serde_json::from_slice(machine.as_bytes()).doing("reading the arguments")?;
     if std::process::id() != 1 {
         return Err(LabError::new("must be process 1 of a PID namespace"));
     }

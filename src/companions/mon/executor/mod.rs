@@ -93,7 +93,7 @@ pub(super) struct LoadedPlan {
 
 impl LoadedPlan {
     pub(super) fn read(text: &str) -> Result<LoadedPlan, String> {
-        serde_json::from_str(text).map_err(|_| text.to_owned())
+        serde_json::from_slice(text.as_bytes()).map_err(|_| text.to_owned())
     }
 }
 

@@ -140,7 +140,7 @@ async fn api_call(
 
 fn parse_reply(ddns: &Ddns, answer: &HttpReply) -> Result<Value, DdnsError> {
     let server = host(&ddns.server);
-    let Ok(response) = serde_json::from_str::<ApiResponse>(&answer.text) else {
+    let Ok(response) = serde_json::from_slice::<ApiResponse>(answer.text.as_bytes()) else {
         return Err(DdnsError::after(
             10,
             msg!(ddns_unreadable, server, status = answer.status_text),

@@ -121,14 +121,14 @@ fn move_into(body: &mut Value, url: &UrlParts<'_>, wanted: &dyn Fn(&str) -> bool
     let pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
     for (name, text) in pairs.iter().rev().filter(|(name, _)| wanted(name)) {
         let is_text = ["chat_id", "title"].contains(&&**name);
-        let typed = serde_json::from_str(text).ok().filter(|_| !is_text);
+        let typed = serde_json::from_slice(text.as_bytes()).ok().filter(|_| !is_text);
         body[&**name] = typed.unwrap_or_else(|| json!(text));
     }
 }
 
 /// Expands a custom template, escaping values for JSON or forms. Also returns the content type.
 fn custom(template: &str, vars: &TemplateVars<'_>, is_form: bool) -> (String, &'static str) {
-    if let Ok(mut value) = serde_json::from_str::<Value>(template) {
+    if let Ok(mut value) = serde_json::from_slice::<Value>(template.as_bytes()) {
         vars.expand_json(&mut value);
         return (value.to_string(), JSON);
     }

@@ -219,7 +219,7 @@ impl EtcdClient {
         };
         let reply = http::perform(&call, &mut || self.tls(), |_| true).await;
         let reply = reply.map_err(|it| it.why().to_string())?;
-        let json: Value = serde_json::from_str(&reply.text).unwrap_or_default();
+        let json: Value = serde_json::from_slice(reply.text.as_bytes()).unwrap_or_default();
         if reply.status == 200 {
             return Ok(json);
         }

@@ -18,7 +18,10 @@ pub(crate) fn run(runtime: &Path, is_forced: bool) -> Result<Option<String>, Con
     command.args(is_forced.then_some("--force"));
     let begun = Instant::now();
     let output = printed_by(command, LIMIT).unwrap_or_default();
-    match output.lines().find_map(|line| serde_json::from_str::<ControlReply>(line).ok()) {
+    match output
+        .lines()
+        .find_map(|line| serde_json::from_slice::<ControlReply>(line.as_bytes()).ok())
+    {
         Some(verdict) if verdict.ok => {
             verdict.fix.iter().flat_map(|it| it.lines()).for_each(|line| log::warn!("{line}"));
             Ok(verdict.fix)

@@ -340,7 +340,8 @@ impl HookProcess {
 pub fn call() {
     let _ = rustix::thread::set_name(c"latido-hooks");
     let mut lines = std::io::stdin().lock().lines().map_while(Result::ok);
-    let calls = lines.next().and_then(|line| serde_json::from_str::<HookSettings>(&line).ok());
+    let calls =
+        lines.next().and_then(|line| serde_json::from_slice::<HookSettings>(line.as_bytes()).ok());
     let Some(calls) = calls else { return };
     calls.secrets().register();
     // Wait for the previous runner to exit. If the lock file cannot be created, both runners run
@@ -351,7 +352,7 @@ pub fn call() {
         return notify_programs::serve(calls, &mut lines);
     }
     for line in lines {
-        let payload: HookEvent = serde_json::from_str(&line).unwrap_or_default();
+        let payload: HookEvent = serde_json::from_slice(line.as_bytes()).unwrap_or_default();
         if let Err(why) = call_once(&calls, &payload) {
             let program = &calls.program[0];
             // The write fails if the engine has exited.

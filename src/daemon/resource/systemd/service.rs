@@ -234,7 +234,7 @@ fn last_words(unit: &UnitProperties) -> Option<String> {
 fn words_of_last_run(unit: &UnitProperties, journal: &str) -> String {
     let began = unit.value("InactiveExitTimestampMonotonic").parse::<u64>().unwrap_or(u64::MAX);
     let lines = journal.lines().filter_map(|line| {
-        let entry: serde_json::Value = serde_json::from_str(line).ok()?;
+        let entry: serde_json::Value = serde_json::from_slice(line.as_bytes()).ok()?;
         let is_of_run = match entry["_SYSTEMD_INVOCATION_ID"].as_str() {
             Some(run) => run == unit.value("InvocationID"),
             None => entry["__MONOTONIC_TIMESTAMP"].as_str()?.parse::<u64>().ok()? >= began,

@@ -87,7 +87,8 @@ impl ContainerSlice {
 
     /// The containers of the last start since the boot.
     pub(super) fn started(&self) -> Vec<StartedContainer> {
-        serde_json::from_str(&self.record("started").load().unwrap_or_default()).unwrap_or_default()
+        let record = self.record("started").load().unwrap_or_default();
+        serde_json::from_slice(record.as_bytes()).unwrap_or_default()
     }
 
     /// Keeps systemd from stopping the slice as soon as a shutdown begins. The containers would end

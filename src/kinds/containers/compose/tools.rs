@@ -110,9 +110,10 @@ impl ContainerTools {
         if names.is_empty() {
             return Ok(Vec::new());
         }
-        serde_json::from_str(&self.run(&[&[kind, "inspect", "--"], names].concat())?).map_err(
-            |why| msg!(compose_tool_failed, command = self.engine.word(), why = why.to_string()),
-        )
+        let output = self.run(&[&[kind, "inspect", "--"], names].concat())?;
+        serde_json::from_slice(output.as_bytes()).map_err(|why| {
+            msg!(compose_tool_failed, command = self.engine.word(), why = why.to_string())
+        })
     }
 
     /// Runs Docker Compose on a file, and returns its output.

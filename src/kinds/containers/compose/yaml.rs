@@ -64,6 +64,6 @@ fn split_key(line: &str) -> Option<(&str, &str)> {
 fn unquote(text: &str) -> String {
     match text.strip_prefix('\'').and_then(|it| it.strip_suffix('\'')) {
         Some(inner) => inner.replace("''", "'"),
-        None => serde_json::from_str(text).unwrap_or_else(|_| text.to_owned()),
+        None => serde_json::from_slice(text.as_bytes()).unwrap_or_else(|_| text.to_owned()),
     }
 }

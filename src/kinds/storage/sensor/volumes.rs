@@ -143,8 +143,8 @@ impl KeeperRelay {
     fn give_input(&mut self) {
         let new = self.input();
         if let Some((pipe, given)) = self.keeper.as_mut().filter(|(_, given)| *given != new)
-            && let Ok(bytes) = serde_json::to_vec(&new)
-            && rustix::io::write(pipe, &bytes).is_ok()
+            && let Ok(json) = serde_json::to_string(&new)
+            && rustix::io::write(pipe, (json + "\n").as_bytes()).is_ok()
         {
             *given = new;
         }
@@ -158,8 +158,8 @@ fn spawn(
     keeper: &mut SupervisedChild,
 ) -> io::Result<OwnedFd> {
     let command = own_command("volume-keeper");
-    let bytes = [serde_json::to_vec(task)?, serde_json::to_vec(first)?].concat();
-    let (child, pipe, input) = spawn_with_input(command, &bytes)?;
+    let lines = format!("{}\n{}\n", serde_json::to_string(task)?, serde_json::to_string(first)?);
+    let (child, pipe, input) = spawn_with_input(command, lines.as_bytes())?;
     let label = format!("volume {}", task.volume.name);
     let output = ScriptOutput::new(pipe, module_path!(), label, log::Level::Warn);
     keeper.started(child, output.with_records());

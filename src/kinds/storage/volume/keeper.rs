@@ -103,10 +103,16 @@ struct VolumeKeeper {
     file_system: Arc<Mutex<FileSystemFacts>>,
 }
 
+/// Reads a line of JSON from the engine.
+fn next_line<T: serde::de::DeserializeOwned>() -> std::io::Result<T> {
+    let mut line = String::new();
+    std::io::stdin().read_line(&mut line)?;
+    Ok(serde_json::from_slice(line.as_bytes())?)
+}
+
 /// The entry point of the process. It returns only with an error.
 pub fn run_keeper() -> std::io::Result<()> {
-    let mut input = serde_json::Deserializer::from_reader(std::io::stdin());
-    let task = KeeperTask::deserialize(&mut input)?;
+    let task: KeeperTask = next_line()?;
     let mut keeper = VolumeKeeper {
         config: task.volume.clone(),
         started: Instant::now(),
@@ -117,7 +123,7 @@ pub fn run_keeper() -> std::io::Result<()> {
         files: BackingFiles::default(),
         comparison: CopyComparison::default(),
         follower: AddressFollower::new(),
-        input: Arc::new(Mutex::new(KeeperInput::deserialize(&mut input)?)),
+        input: Arc::new(Mutex::new(next_line()?)),
         encryption: Arc::default(),
         in_use_at: Instant::now(),
         file_system: Arc::default(),
@@ -125,7 +131,9 @@ pub fn run_keeper() -> std::io::Result<()> {
     let _lock = VolumeLock::share_among_keepers()?;
     let latest = keeper.input.clone();
     thread::start("volume-input", STACK, move || {
-        input.into_iter().map_while(Result::ok).for_each(|new| *thread::lock(&latest) = new);
+        while let Ok(new) = next_line() {
+            *thread::lock(&latest) = new;
+        }
     })?;
     let (own, latest, state) = (task.clone(), keeper.input.clone(), keeper.encryption.clone());
     thread::start("volume-keys", STACK, move || encryption::keep_forever(&own, &latest, &state))?;

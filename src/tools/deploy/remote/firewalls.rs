@@ -61,7 +61,7 @@ pub(crate) fn test_ports(machines: &[&AgentSession], draft: &ConfigDraft) -> Res
     // Only root can read the files that the configuration names.
     let list = ["latido", "port-test", "list", "--", &draft.node];
     let listed = machines[0].test_with(&list, &draft.file.bytes)?;
-    let Ok(all) = serde_json::from_str::<Vec<PublicPorts>>(&listed.text) else {
+    let Ok(all) = serde_json::from_slice::<Vec<PublicPorts>>(listed.text.as_bytes()) else {
         skipped(machines[0], &localized(msg!(deploy_test_needs_version)));
         return Ok(());
     };

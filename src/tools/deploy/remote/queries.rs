@@ -47,7 +47,8 @@ enum MachineQuery {
 
 /// Answers the question on standard input.
 pub fn answer_query() -> String {
-    let query = serde_json::from_reader(std::io::stdin().lock());
+    let input = std::io::read_to_string(std::io::stdin()).unwrap_or_default();
+    let query = serde_json::from_slice(input.as_bytes());
     // No `Err` for a question of a later release, so that the caller takes this for an older one.
     query.map_or(Value::Null, |(runtime_dir, query)| json!(answer(runtime_dir, query))).to_string()
 }
@@ -98,7 +99,7 @@ impl AgentSession {
     fn query<T: DeserializeOwned>(&self, query: &MachineQuery) -> Result<Option<T>, String> {
         let input = json!((&self.runtime_dir, query)).to_string();
         let output = self.test_with(&["latido", "agent", "--query"], input.as_bytes())?.text;
-        let parse = |line| serde_json::from_str::<Result<T, String>>(line).ok();
+        let parse = |line: &str| serde_json::from_slice::<Result<T, String>>(line.as_bytes()).ok();
         output.lines().rev().find_map(parse).transpose().map_err(|why| self.error(&why))
     }
 

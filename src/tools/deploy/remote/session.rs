@@ -150,7 +150,7 @@ impl AgentSession {
     /// Returns the daemon's status, or `None` if no daemon is running.
     pub(crate) fn status(&self) -> Result<Option<Report>, String> {
         let line: Option<String> = self.call(&AgentRequest::Status(self.runtime_dir.clone()))?;
-        let report = line.map(|line| serde_json::from_str(&line)).transpose();
+        let report = line.map(|line| serde_json::from_slice(line.as_bytes())).transpose();
         report.map_err(|error| self.error(&format!("invalid status: {error}")))
     }
 
@@ -272,10 +272,14 @@ impl AgentSession {
     pub(crate) fn diff(&self, path: &str, new: &FileContents) -> Result<String, String> {
         let old = self.read(path)?.unwrap_or_default();
         let [old, new] = [&old, new].map(|file| file.text().replace("\r\n", "\n"));
-        let diff = similar::TextDiff::from_lines(&old, &new);
+        if old == new {
+            return Ok(String::new());
+        }
+        let mut options = diffy::DiffOptions::new();
+        options.set_original_filename("old").set_modified_filename("new");
         let mut secrets = latido_config::FileSecrets::of(&old).into_secrets();
         secrets.merge(latido_config::FileSecrets::of(&new).into_secrets());
-        Ok(secrets.hide(diff.unified_diff().header("old", "new").to_string().trim_end()))
+        Ok(secrets.hide(options.create_patch(&old, &new).to_string().trim_end()))
     }
 
     pub(crate) fn survey(&self, address: &str) -> Result<Survey, String> {

@@ -69,7 +69,8 @@ fn new_check(member: &ClusterMember<'_>) -> Result<Vec<Message>, String> {
         command.extend(["--config", WITNESS_TOML]);
     }
     let output = machine.test(&[&command[..], &["--json"]].concat())?;
-    let Some(json) = serde_json::from_str::<Value>(&output.text).ok().filter(|_| output.success)
+    let Some(json) =
+        serde_json::from_slice::<Value>(output.text.as_bytes()).ok().filter(|_| output.success)
     else {
         return Err(machine
             .error(&localized(msg!(upgrade_check_failed, output = machine.test(&command)?.text))));

@@ -22,7 +22,7 @@ pub(super) fn ask<T: DeserializeOwned>(
 ) -> Result<T, String> {
     let input = serde_json::to_vec(request).map_err(|error| error.to_string())?;
     let output = machine.test_for(&["latido", "volume", "step"], &input, STEP_SECONDS)?.text;
-    match serde_json::from_str::<Result<T, String>>(&output) {
+    match serde_json::from_slice::<Result<T, String>>(output.as_bytes()) {
         Ok(reply) => reply.map_err(|why| machine.error(&why)),
         Err(_) => Err(machine.error(&format!(
             "`latido volume` does not work there: give all nodes this version of Latido ({})",

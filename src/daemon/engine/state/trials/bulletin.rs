@@ -84,7 +84,7 @@ impl GroupBulletin {
         let quoted = self.details.quoted.as_ref().filter(|it| it.text == name_hash(text));
         Message::from_parts(
             text,
-            quoted.and_then(|it| serde_json::from_str(&it.json).ok()).as_ref(),
+            quoted.and_then(|it| serde_json::from_slice(it.json.as_bytes()).ok()).as_ref(),
         )
     }
 

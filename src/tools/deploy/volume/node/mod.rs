@@ -77,7 +77,8 @@ pub(super) enum VolumeStep {
 
 /// Carries out the request on standard input, and returns the reply.
 pub fn run_step() -> String {
-    let request = serde_json::from_reader(std::io::stdin().lock());
+    let input = std::io::read_to_string(std::io::stdin()).unwrap_or_default();
+    let request = serde_json::from_slice(input.as_bytes());
     let request = request.map_err(|_| "the nodes need the same version of Latido".into());
     json!(request.and_then(answer).map_err(String::from)).to_string()
 }

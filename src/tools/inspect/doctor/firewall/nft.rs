@@ -4,7 +4,7 @@ use serde_json::Value;
 
 /// Parses the tables that apply to IP packets; empty if the text is not a ruleset.
 pub(super) fn read(text: &str) -> Vec<FirewallTable> {
-    let document: Value = serde_json::from_str(text).unwrap_or_default();
+    let document: Value = serde_json::from_slice(text.as_bytes()).unwrap_or_default();
     let items = document["nftables"].as_array().map_or(&[][..], Vec::as_slice);
     let mut tables: Vec<FirewallTable> = Vec::new();
     for item in items {
