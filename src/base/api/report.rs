@@ -5,7 +5,7 @@ use super::fence::FenceReport;
 use super::guards::{HeldBack, ReferenceReport};
 use super::health::HealthReport;
 pub use super::quorum::Quorum;
-use super::states::{Mismatch, ResourceKind, ResourceState, StateWord};
+use super::states::{Mismatch, ResourceState, StateWord};
 use super::trials::{NodeTrial, PortsReport};
 pub use super::watchdog::WatchdogReport;
 use super::witness_board::BoardReport;
@@ -378,7 +378,7 @@ pub struct ResourceReport {
     pub name: String,
     /// The kind of resource: address, service, script, program, ocf, mount, drbd, route, source or
     /// ipvs.
-    pub kind: StateWord<ResourceKind>,
+    pub kind: String,
     /// The resource's state on this node: running, stopped, failed, left-alone, unknown, stray or
     /// unpromoted.
     #[serde(skip_serializing_if = "StateWord::is_unsaid")]

@@ -1,7 +1,7 @@
 //! Individual resources in a report: the state of each on this node, and problems that need
 //! attention.
 use super::report::{CheckReport, GroupReport, Report, ResourceReport};
-use super::states::{ResourceKind, ResourceState};
+use super::states::ResourceState;
 use crate::problems::{NodeProblem, ProblemKind};
 use crate::span_message;
 use latido_core::time::Duration;
@@ -20,7 +20,7 @@ pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<NodeProblem>
         let since = Duration::from_millis(one.since_s.unwrap_or(0).saturating_mul(1000));
         let text = match one.state.known()? {
             // Skip IPVS: it is never restarted, and the load balancer reports its own problems.
-            _ if one.kind == ResourceKind::Ipvs => return None,
+            _ if one.kind == "ipvs" => return None,
             ResourceState::Failed => {
                 let (lasts, stays) = (span_message(since), group.failing);
                 msg!(resource_problem_failed, resource, node, lasts, why, stays)

@@ -179,31 +179,6 @@ pub enum WatchdogKind {
     Reboot,
 }
 
-/// The kind of a resource.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ResourceKind {
-    /// An IP address.
-    Address,
-    /// A service of the service manager.
-    Service,
-    /// A script.
-    Script,
-    /// A program that Latido runs in the foreground.
-    Program,
-    /// An OCF resource agent.
-    Ocf,
-    /// A file system.
-    Mount,
-    /// A DRBD resource.
-    Drbd,
-    /// A route.
-    Route,
-    /// The source address of this machine's outgoing packets.
-    Source,
-    /// Load balancing.
-    Ipvs,
-}
-
 /// The state of a resource on the reporting node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResourceState {
@@ -373,18 +348,6 @@ words!(ServiceHealth {
     Untested => "untested",
     Unknown => "unknown",
 });
-words!(ResourceKind {
-    Address => "address",
-    Service => "service",
-    Script => "script",
-    Program => "program",
-    Ocf => "ocf",
-    Mount => "mount",
-    Drbd => "drbd",
-    Route => "route",
-    Source => "source",
-    Ipvs => "ipvs",
-});
 
 #[cfg(test)]
 mod tests {
@@ -425,7 +388,6 @@ mod tests {
         each_is_read_back::<SelfTest>();
         each_is_read_back::<PowerState>();
         each_is_read_back::<WatchdogKind>();
-        each_is_read_back::<ResourceKind>();
         each_is_read_back::<Quality>();
         each_is_read_back::<ResourceState>();
         each_is_read_back::<Integrity>();

@@ -8,7 +8,6 @@ mod shared_disks;
 mod virtual_macs;
 mod witness_links;
 
-pub use names::resource_name;
 pub(crate) use names::shown_name;
 
 use super::compare::rule_name;
@@ -46,34 +45,6 @@ pub fn is_condition(name: &str) -> bool {
 /// Scripts and agents that provide storage.
 pub(super) const DISKS: [&str; 8] =
     ["Filesystem", "drbddisk", "drbdupper", "LVM", "LVM-activate", "Raid1", "mdraid", "ServeRAID"];
-
-/// Scripts and agents that delegate to another daemon or the kernel, so the resource stays active
-/// when their own processes are killed.
-const ELSEWHERE: [&str; 18] = [
-    "VirtualDomain",
-    "Xen",
-    "docker",
-    "docker-compose",
-    "podman",
-    "lxc",
-    "lxd-info",
-    "ManageVE",
-    "libvirt-guests",
-    "exportfs",
-    "nfsserver",
-    "nfs-kernel-server",
-    "iSCSITarget",
-    "iSCSILogicalUnit",
-    "IPaddr",
-    "IPaddr2",
-    "IPv6addr",
-    "portblock",
-];
-
-/// Whether killing the processes of this script or agent stops the resource completely.
-pub(super) fn ends_by_kill(script: &str) -> bool {
-    !DISKS.contains(&script) && !ELSEWHERE.contains(&script)
-}
 
 /// Validates a configuration; `None` if `report` has any error, including earlier ones.
 pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
@@ -643,14 +614,8 @@ fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
 /// The default start and stop timeout. A resource that `replaces` a script gets a script's timeout,
 /// because nodes that still run the script compare the value.
 pub(super) fn default_timeout(kind: &ResourceSpec, replaces: Option<&str>) -> Duration {
-    match kind {
-        _ if replaces.is_some() => SERVICE_TIMEOUT,
-        ResourceSpec::Address(_)
-        | ResourceSpec::Route(_)
-        | ResourceSpec::Source(_)
-        | ResourceSpec::Ipvs(_) => ADDRESS_TIMEOUT,
-        _ => SERVICE_TIMEOUT,
-    }
+    let is_quick = replaces.is_none() && kind.facts().footprint == crate::Footprint::Network;
+    if is_quick { ADDRESS_TIMEOUT } else { SERVICE_TIMEOUT }
 }
 
 /// Formats an address with its prefix length, if any: `192.168.0.20/24`.

@@ -6,11 +6,9 @@ mod links;
 
 pub use links::{LinkMismatch, deaf_links};
 
-use super::check::{format_prefixed, resource_name};
 use super::digest::{Setting, SettingValue, tag_of};
 use super::{
-    AddressConfig, Failback, Medium, NodeConfig, Redacted, Resource, ResourceSpec, Rule,
-    StopFailure, format_duration,
+    Failback, Medium, NodeConfig, Resource, ResourceSpec, Rule, StopFailure, format_duration,
 };
 
 impl NodeConfig {
@@ -82,21 +80,9 @@ pub(crate) fn failback_name(failback: Failback) -> &'static str {
 /// Describes a resource without its secrets, and without script directories, which vary by node.
 pub fn describe(resource: &Resource) -> String {
     let text = match &resource.kind {
-        ResourceSpec::Address(address) => describe_address(address),
-        ResourceSpec::Service { name, .. } => format!("service {name}"),
+        // The name also tells scripts apart that differ only in what is hidden.
         ResourceSpec::Script { .. } => format!("script {}", resource.name),
-        ResourceSpec::Compose(compose) => compose.identity(),
-        ResourceSpec::Run(run) => Redacted::command(&run.command).into(),
-        ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.description()),
-        ResourceSpec::Mount(mount) => {
-            let device = Redacted::device(&mount.device);
-            format!("mount {device} on {}", mount.directory.display())
-        }
-        // Do not use `resource.name`, which may be the name of a replaced script.
-        kind @ (ResourceSpec::Drbd(_)
-        | ResourceSpec::Route(_)
-        | ResourceSpec::Source(_)
-        | ResourceSpec::Ipvs(_)) => resource_name(kind),
+        kind => kind.facts().description,
     };
     with_limits(resource, text)
 }
@@ -120,22 +106,6 @@ fn with_limits(resource: &Resource, mut text: String) -> String {
     }
     if resource.stop_timeout != default {
         text.push_str(&format!(" (stop within {})", format_duration(resource.stop_timeout)));
-    }
-    text
-}
-
-fn describe_address(address: &AddressConfig) -> String {
-    let mut text = format_prefixed(address.address, address.prefix);
-    match (&address.label, &address.interface) {
-        (Some(label), _) => text.push_str(&format!(" on {label}")),
-        (None, Some(interface)) => text.push_str(&format!(" on {interface}")),
-        (None, None) => {}
-    }
-    if let Some(broadcast) = address.broadcast {
-        text.push_str(&format!(" broadcast {broadcast}"));
-    }
-    if address.virtual_mac.is_some() {
-        text.push_str(" with a virtual MAC");
     }
     text
 }

@@ -4,7 +4,7 @@
 //! change, not even by a space (`tests/config/released.rs` holds the values). The user-facing
 //! descriptions of the same settings are in `compare` and may change at any time.
 use super::compare::{failback_name, rule_name, stop_failure_name};
-use super::{AddressConfig, NodeConfig, References, Resource, ResourceSpec, Rule};
+use super::{Footprint, NodeConfig, References, Resource, ResourceSpec, Rule};
 use sha2::{Digest, Sha256};
 use std::time::Duration;
 
@@ -228,31 +228,12 @@ pub fn subject(resource: &Resource) -> String {
     what(resource).0
 }
 
-/// The identity of a resource and its default timeout in seconds. Script directories are omitted
-/// because they are specific to each node.
+/// The identity of a resource and its default timeout in seconds.
 fn what(resource: &Resource) -> (String, u64) {
-    const ADDRESS_LIMIT: u64 = 5;
-    const SERVICE_LIMIT: u64 = 60;
-    match &resource.kind {
-        _ if resource.replaces.is_some() => {
-            (format!("{} {}", replaced_kind(resource), resource.full_name()), SERVICE_LIMIT)
-        }
-        ResourceSpec::Address(one) => (address(one), ADDRESS_LIMIT),
-        ResourceSpec::Service { name, .. } => (format!("service {name}"), SERVICE_LIMIT),
-        ResourceSpec::Script { script, args, .. } => {
-            let words = std::iter::once(script.display().to_string()).chain(args.iter().cloned());
-            (format!("script {}", words.collect::<Vec<_>>().join("::")), SERVICE_LIMIT)
-        }
-        ResourceSpec::Compose(compose) => (compose.identity(), SERVICE_LIMIT),
-        ResourceSpec::Run(run) => (format!("run {}", run.command.join(" ")), SERVICE_LIMIT),
-        ResourceSpec::Ocf(ocf) => (format!("ocf {}", ocf.identity()), SERVICE_LIMIT),
-        ResourceSpec::Mount(mount) => {
-            (format!("mount {} on {}", mount.device, mount.directory.display()), SERVICE_LIMIT)
-        }
-        ResourceSpec::Drbd(name) => (format!("drbd {name}"), SERVICE_LIMIT),
-        ResourceSpec::Route(route) => (format!("route {}", route.text()), ADDRESS_LIMIT),
-        ResourceSpec::Source(address) => (format!("source {address}"), ADDRESS_LIMIT),
-        ResourceSpec::Ipvs(part) => (format!("ipvs {}", part.word()), ADDRESS_LIMIT),
+    let facts = resource.kind.facts();
+    match resource.replaces {
+        Some(_) => (format!("{} {}", replaced_kind(resource), resource.full_name()), 60),
+        None => (facts.digest, if facts.footprint == Footprint::Network { 5 } else { 60 }),
     }
 }
 
@@ -270,25 +251,6 @@ fn resource(resource: &Resource) -> String {
         if limit != Duration::from_secs(usual) {
             text.push_str(&format!(" ({what} within {})", time(limit)));
         }
-    }
-    text
-}
-
-fn address(address: &AddressConfig) -> String {
-    let mut text = address.address.to_string();
-    let mut add =
-        |word: &str, value: &dyn std::fmt::Display| text.push_str(&format!("{word}{value}"));
-    if let Some(bits) = address.prefix {
-        add("/", &bits);
-    }
-    if let Some(place) = address.label.as_ref().or(address.interface.as_ref()) {
-        add(" on ", place);
-    }
-    if let Some(broadcast) = address.broadcast {
-        add(" broadcast ", &broadcast);
-    }
-    if address.virtual_mac.is_some() {
-        add(" with a virtual MAC", &"");
     }
     text
 }

@@ -23,6 +23,7 @@ mod health;
 mod hooks;
 mod identity;
 pub mod keys;
+mod kinds;
 mod latido;
 pub mod lease;
 pub mod line;
@@ -43,7 +44,6 @@ pub mod raw;
 pub mod references;
 mod regex;
 mod replace;
-mod resource_kinds;
 mod rotation;
 mod secrets;
 mod service_files;
@@ -85,12 +85,16 @@ pub use hooks::Hooks;
 pub use identity::{HA_DIR, LATIDO_TOML, position_of};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{monitor_key, new_key_file, random_key, sync_key, tickle_key, web_key};
+pub use kinds::compose::{Compose, ContainerEngine};
+pub use kinds::route::{Route, parse_route};
+pub use kinds::{Footprint, KindActions, KindFacts, ResourceSpec};
+pub use kinds::{
+    address::AddressConfig, drbd::drbd_condition, mount::Mount, ocf::Ocf, run::RunSpec,
+};
 pub use latido::member_edits::{NewNode, add_node, add_witness, remove_node, rename_ports};
 pub use latido::per_node::{key_file_of, node_of, per_node_value};
 pub use latido::witness::is_witness_file;
-pub use latido::{
-    ETHERTYPE, PORT, link_of, load_text, own_place, parse_route, plan_of, virtual_services_of,
-};
+pub use latido::{ETHERTYPE, PORT, link_of, load_text, own_place, plan_of, virtual_services_of};
 pub use latido::{has_volume, remove_volume, resize_volume, synced_paths};
 pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
 pub use loading::{KeyRing, Loaded, check_keys, load_draft, load_for_another, load_toml};
@@ -110,8 +114,6 @@ pub use programs::Program;
 pub use references::References;
 pub use regex::PerlRegex;
 pub use replace::{Durability, NewFile, directory, replace_file};
-pub use resource_kinds::drbd_condition;
-pub use resource_kinds::{Compose, ContainerEngine, Mount, Ocf, Route, RunSpec};
 pub use rotation::KeyFile;
 pub use rotation::source_of;
 pub use secrets::{FileSecrets, Redacted, SecretFinder};
@@ -447,6 +449,17 @@ pub struct Resource {
 }
 
 impl GroupConfig {
+    /// The conditions that the owner must meet, provided that some node meets them: `needs`,
+    /// up-to-date DRBD data, and reachable real servers.
+    pub fn conditions(&self) -> Vec<String> {
+        let data = self.resources.iter().filter_map(|resource| match &resource.kind {
+            ResourceSpec::Drbd(name) => Some(drbd_condition(name)),
+            ResourceSpec::Ipvs(IpvsPart::Table) => Some(BalanceConfig::condition(&self.name)),
+            _ => None,
+        });
+        self.needs.iter().cloned().chain(data).collect()
+    }
+
     /// Whether the group has a floating address.
     pub fn has_address(&self) -> bool {
         self.resources.iter().any(Resource::is_address)
@@ -487,7 +500,7 @@ impl Resource {
     pub fn full_name(&self) -> String {
         match (&self.replaces, &self.kind) {
             (Some(script), _) => script.clone(),
-            (None, ResourceSpec::Script { .. }) => check::resource_name(&self.kind),
+            (None, ResourceSpec::Script { .. }) => self.kind.facts().name,
             (None, _) => self.name.clone(),
         }
     }
@@ -538,119 +551,20 @@ impl Resource {
     /// Whether killing the resource's processes stops it completely. False for disks, which stay
     /// mounted, and for scripts whose effects are known to outlast their processes.
     pub fn ends_by_kill(&self) -> bool {
-        match &self.kind {
-            ResourceSpec::Service { .. } | ResourceSpec::Run(_) | ResourceSpec::Compose(_) => true,
-            ResourceSpec::Script { script, .. } => {
-                check::ends_by_kill(&script.file_name().unwrap_or_default().to_string_lossy())
-            }
-            ResourceSpec::Ocf(ocf) => check::ends_by_kill(&ocf.agent),
-            ResourceSpec::Address(_)
-            | ResourceSpec::Mount(_)
-            | ResourceSpec::Drbd(_)
-            | ResourceSpec::Route(_)
-            | ResourceSpec::Source(_)
-            | ResourceSpec::Ipvs(_) => false,
-        }
+        self.kind.facts().footprint == Footprint::Processes
     }
 
     /// The time allowed for stopping the resource when the group's lease expires, however long an
     /// orderly stop would take. `None` if the resource expires by itself or may stay in place.
     pub fn kill_timeout(&self) -> Option<Duration> {
-        let usual = match &self.kind {
-            ResourceSpec::Address(_)
-            | ResourceSpec::Route(_)
-            | ResourceSpec::Source(_)
-            | ResourceSpec::Ipvs(_) => {
-                return None;
-            }
-            _ if self.ends_by_kill() => Duration::from_secs(1),
+        let usual = match self.kind.facts().footprint {
+            Footprint::Network => return None,
+            Footprint::Processes => Duration::from_secs(1),
             // Allow time for flushing pending writes.
-            ResourceSpec::Mount(_) | ResourceSpec::Drbd(_) => Duration::from_secs(5),
-            // Allow the full timeout: only its script can stop it.
-            _ => self.stop_timeout,
+            Footprint::Device | Footprint::FileSystem => Duration::from_secs(5),
+            Footprint::Lasting => self.stop_timeout,
         };
         Some(self.monitoring.kill_timeout.unwrap_or(usual))
-    }
-}
-
-/// The kinds of resources.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ResourceSpec {
-    /// An IP address on an interface.
-    Address(AddressConfig),
-    /// A named service: a systemd unit, or a script in `resource.d` or `/etc/init.d`.
-    Service {
-        /// Unit or script name, without `.service`.
-        name: String,
-        /// Directories in which a script called `name` takes precedence over the unit, as in
-        /// Heartbeat.
-        script_dirs: Vec<PathBuf>,
-    },
-    /// A script called as `script args… start|stop|status`.
-    Script {
-        /// A path, or a name to be found in `script_dirs`.
-        script: PathBuf,
-        /// The arguments that precede `start`, `stop` or `status`.
-        args: Vec<String>,
-        /// Directories searched for a bare name.
-        script_dirs: Vec<PathBuf>,
-    },
-    /// A program that Latido runs in the foreground.
-    Run(RunSpec),
-    /// An OCF resource agent.
-    Ocf(Ocf),
-    /// A file system.
-    Mount(Mount),
-    /// A DRBD resource, by name; it is primary on the group's owner.
-    Drbd(String),
-    /// A route.
-    Route(Route),
-    /// The source address of this machine's outgoing packets (Heartbeat's IPsrcaddr).
-    Source(IpAddr),
-    /// Load balancing. A group with a `[[balance]]` gets this resource automatically.
-    Ipvs(IpvsPart),
-    /// The containers of a Compose file.
-    Compose(Compose),
-}
-
-/// A floating IP address.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AddressConfig {
-    /// The address.
-    pub address: IpAddr,
-    /// The prefix length. If `None`, it is taken from the existing address or the on-link route, or
-    /// else is 32 (IPv4) or 128 (IPv6).
-    pub prefix: Option<u8>,
-    /// The interface. Defaults to the interface that already has the address or is in its subnet,
-    /// or else to the interface of the route to the address.
-    pub interface: Option<String>,
-    /// Label of an IPv4 address, such as `eth0:0`.
-    pub label: Option<String>,
-    /// Broadcast address, if not the default.
-    pub broadcast: Option<IpAddr>,
-    /// How the address is announced to neighbours.
-    pub announcing: Announcing,
-    /// The MAC address that moves with the IP address. With `None`, the interface's MAC address is
-    /// used.
-    pub virtual_mac: Option<[u8; 6]>,
-    /// Whether the address belongs to an uplink. On a node without that uplink, the group runs
-    /// without the address.
-    pub spare: bool,
-}
-
-impl AddressConfig {
-    /// An address with default settings.
-    pub fn new(address: IpAddr) -> Self {
-        AddressConfig {
-            address,
-            prefix: None,
-            interface: None,
-            label: None,
-            broadcast: None,
-            announcing: Announcing::default(),
-            virtual_mac: None,
-            spare: false,
-        }
     }
 }
 

@@ -1,13 +1,13 @@
 //! Serialisation of a validated configuration as `latido.toml`.
 mod fence;
 
-use super::check::{default_timeout, format_prefixed};
+use super::check::default_timeout;
 use super::compare::{failback_name, rule_name, stop_failure_name};
 use super::write::{OrFalse, RawToml, ToToml, TomlEntries, entry, quoted_keys};
 use super::{
-    AddressConfig, Announcing, Bus, Check, ConfigSource, Direction, ETHERTYPE, FileSync, Flow,
-    GroupConfig, Hooks, Link, Log, Medium, Modem, Monitoring, NodeConfig, Program, Resource,
-    ResourceSpec, Rule, SerialLine, Uplink, Wire,
+    Bus, Check, ConfigSource, Direction, ETHERTYPE, FileSync, Flow, GroupConfig, Hooks, Link, Log,
+    Medium, Modem, Monitoring, NodeConfig, Program, Resource, ResourceSpec, Rule, SerialLine,
+    Uplink, Wire,
 };
 use std::path::Path;
 
@@ -167,23 +167,13 @@ fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
 
 /// The TOML entries specific to a resource type. `names`: the cluster's and the group's name.
 fn kind_fields(kind: &ResourceSpec, names: (&str, &str)) -> TomlEntries {
-    match kind {
-        ResourceSpec::Address(address) => address_fields(address, names),
-        ResourceSpec::Service { name, script_dirs } => {
-            entry("service", name).list("script_dirs", script_dirs)
-        }
-        ResourceSpec::Script { script, args, script_dirs } => {
-            entry("script", script).list("args", args).list("script_dirs", script_dirs)
-        }
-        ResourceSpec::Compose(compose) => compose.fields(),
-        ResourceSpec::Run(run) => run.fields(),
-        ResourceSpec::Ocf(ocf) => ocf.fields(),
-        ResourceSpec::Mount(mount) => mount.fields(),
-        ResourceSpec::Drbd(name) => entry("drbd", name),
-        ResourceSpec::Route(route) => entry("route", route.text()),
-        ResourceSpec::Source(address) => entry("source", address),
-        ResourceSpec::Ipvs(part) => entry("ipvs", part.word()),
+    let mut fields = kind.facts().toml;
+    if let ResourceSpec::Address(it) = kind
+        && it.virtual_mac == Some(super::announcing::virtual_mac(names.0, names.1, it.address))
+    {
+        fields.set("virtual_mac", true);
     }
+    fields
 }
 
 fn resource_fields(resource: &Resource, kind: TomlEntries) -> TomlEntries {
@@ -197,22 +187,6 @@ fn resource_fields(resource: &Resource, kind: TomlEntries) -> TomlEntries {
         checks => fields.list("check", &Vec::from_iter(checks.iter().map(Check::table))),
     };
     fields.optional("replaces", resource.replaces.as_ref())
-}
-
-fn address_fields(address: &AddressConfig, (cluster, group): (&str, &str)) -> TomlEntries {
-    let is_generated =
-        |mac: &[u8; 6]| *mac == super::announcing::virtual_mac(cluster, group, address.address);
-    let (usual, Announcing { every, check, neighbours }) =
-        (Announcing::default(), &address.announcing);
-    entry("address", format_prefixed(address.address, address.prefix))
-        .optional("interface", address.interface.as_ref())
-        .optional("label", address.label.as_ref())
-        .optional("broadcast", address.broadcast)
-        .put_if(*every != usual.every, "reannounce", OrFalse((!every.is_zero()).then_some(every)))
-        .changed("announce_check", *check, usual.check)
-        .list("neighbours", neighbours)
-        .changed("virtual_mac", address.virtual_mac.iter().any(is_generated), false)
-        .optional("virtual_mac", address.virtual_mac.filter(|it| !is_generated(it)).map(super::Mac))
 }
 
 fn log_table(log: &Log) -> String {

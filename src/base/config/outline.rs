@@ -4,7 +4,7 @@
 //! Interfaces, labels, prefixes, paths and timeouts may differ between nodes and are left out.
 use super::compare::{failback_name, rule_name, stop_failure_name};
 use super::digest::{digest, name_hash};
-use super::{GroupConfig, NodeConfig, Redacted, Resource, ResourceSpec, format_duration};
+use super::{GroupConfig, NodeConfig, Redacted, Resource, format_duration};
 use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use latido_core::outline::{GroupOutline, Outline, Parts};
 use latido_core::wire::NameHash;
@@ -135,23 +135,7 @@ pub fn identity(resource: &Resource) -> String {
     if let Some(script) = &resource.replaces {
         return format!("{} {}", super::digest::replaced_kind(resource), script.replace("::", " "));
     }
-    match &resource.kind {
-        ResourceSpec::Address(address) => address.address.to_string(),
-        ResourceSpec::Service { name, .. } => format!("service {name}"),
-        ResourceSpec::Script { script, args, .. } => {
-            let name = script.file_name().unwrap_or(script.as_os_str()).to_string_lossy();
-            format!("script {}", [&[name.into_owned()], &args[..]].concat().join(" "))
-        }
-        ResourceSpec::Compose(compose) => compose.identity(),
-        ResourceSpec::Run(run) => format!("run {}", run.command.join(" ")),
-        ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.identity()),
-        // Leave out the device, whose name may differ between nodes.
-        ResourceSpec::Mount(mount) => format!("mount {}", mount.directory.display()),
-        ResourceSpec::Drbd(name) => format!("drbd {name}"),
-        ResourceSpec::Route(route) => format!("route {}", route.text()),
-        ResourceSpec::Source(address) => format!("source {address}"),
-        ResourceSpec::Ipvs(part) => format!("ipvs {}", part.word()),
-    }
+    resource.kind.facts().identity
 }
 
 /// The consequence of a difference between two nodes' configurations.

@@ -1,6 +1,5 @@
 //! Settings for reference hosts, which show whether this node is still connected, and for probing
 //! an address before a takeover.
-use super::check::resource_name;
 use super::diagnostic::{At, Diagnostics, Located};
 use super::raw::RawGroup;
 use super::write::{RawToml, ToToml, entry};
@@ -188,7 +187,7 @@ fn useless(host: &str, groups: &[RawGroup]) -> Option<String> {
     let mut resources =
         groups.iter().flat_map(|group| group.resources.iter().map(move |one| (group, one)));
     let (group, resource) = resources.find(|(_, resource)| moves(&resource.kind))?;
-    let name = resource_name(&resource.kind);
+    let name = resource.kind.facts().name;
     Some(format!("{name} moves with group {}", group.name.value))
 }
 

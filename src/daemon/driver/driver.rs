@@ -5,25 +5,19 @@ use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_config::{NodeConfig, ResourceSpec};
 use latido_messages::Message;
 use latido_platform::process_tree::Family;
-use serde_json::Value;
 use serde_json::value::RawValue;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// A kind of resource.
+/// A kind of resource that has threads or processes of its own.
 pub trait KindDriver: Sync {
     /// Its name in reports.
     fn word(&self) -> &'static str;
 
     /// Whether a resource is of this kind.
     fn has(&self, spec: &ResourceSpec) -> bool;
-
-    /// What [`act`](Self::act) needs to know about a resource. `None` if it has no actions.
-    fn settings(&self, _spec: &ResourceSpec) -> Option<Value> {
-        None
-    }
 
     /// Runs an action, in a process of its own. The state matters only for a status.
     ///
@@ -32,7 +26,7 @@ pub trait KindDriver: Sync {
     fn act(
         &self,
         action: NativeAction,
-        _settings: Value,
+        _spec: &ResourceSpec,
         _limit: ActionDeadline,
     ) -> Result<NativeState, Message> {
         Err(format!("{} has no action {action:?}", self.word()).into())

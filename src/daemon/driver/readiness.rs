@@ -1,5 +1,5 @@
 //! The terms of a standby's readiness checks, and what earlier resources of a group may provide.
-use latido_config::{GroupConfig, Resource, ResourceSpec};
+use latido_config::{Footprint, GroupConfig, Resource, ResourceSpec};
 use latido_messages::Message;
 use latido_platform::mount_table::MountTable;
 use std::path::{Path, PathBuf};
@@ -57,12 +57,10 @@ impl EarlierResources {
             let is_path = word.starts_with('/') && word != "/";
             self.named.extend(is_path.then(|| PathBuf::from(word)));
         };
+        let footprint = kind.facts().footprint;
         match kind {
-            ResourceSpec::Address(_)
-            | ResourceSpec::Route(_)
-            | ResourceSpec::Source(_)
-            | ResourceSpec::Ipvs(_) => return,
-            ResourceSpec::Mount(_) => return self.mounted = true,
+            _ if footprint == Footprint::Network => return,
+            _ if footprint == Footprint::FileSystem => return self.mounted = true,
             ResourceSpec::Script { args, .. } => args.iter().for_each(|word| name(word)),
             ResourceSpec::Ocf(ocf) => ocf.params.iter().for_each(|(_, word)| name(word)),
             ResourceSpec::Run(run) => run.command.iter().skip(1).for_each(|word| name(word)),

@@ -2,7 +2,7 @@
 //!
 #![cfg_attr(doc, doc = include_str!("address.md"))]
 
-use super::events::{kernel_error, log_warning};
+use super::events::log_warning;
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{
     Flags, IfAddress, Interface, Ipv4Setting, Lifetime, NetlinkResult, NetlinkSocket, TableRoute,
@@ -96,7 +96,7 @@ fn keep_others(socket: &mut NetlinkSocket, lan: &Interface, address: IpAddr) {
     if let Err(error) = socket.set_ipv4(lan.index, &[(setting, STAY)]) {
         log_warning(
             &lan.name,
-            &msg!(address_no_promotion, error = kernel_error(error), address, name = lan.name),
+            &msg!(address_no_promotion, error = error.message(), address, name = lan.name),
         );
     }
 }
@@ -144,13 +144,13 @@ impl OwnAddress {
 /// A netlink request has failed.
 pub fn adopt_addresses(config: &latido_config::NodeConfig) -> Result<(), Message> {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
-    let all = socket.addresses().map_err(kernel_error)?;
+    let all = socket.addresses()?;
     for wanted in config.addresses() {
         wanted.virtual_mac.iter().try_for_each(|mac| virtual_mac::adopt(&mut socket, *mac))?;
         for mut place in among(&all, wanted) {
             place.lifetime = Lifetime { preferred: IfAddress::RENEWED, valid: IfAddress::RENEWED };
             place.flags = if place.address.is_ipv6() { Flags::NODAD } else { Flags::NONE };
-            put(&mut socket, place).map_err(kernel_error)?;
+            put(&mut socket, place)?;
         }
     }
     Ok(())
@@ -161,7 +161,7 @@ pub(super) fn places(
     socket: &mut NetlinkSocket,
     wanted: &latido_config::AddressConfig,
 ) -> Result<Vec<IfAddress>, Message> {
-    let all = socket.addresses().map_err(kernel_error)?;
+    let all = socket.addresses()?;
     Ok(among(&all, wanted))
 }
 
@@ -200,7 +200,7 @@ pub(super) fn resolve(
         (None, None) => match socket.route_to(ip, Some(lan.index)) {
             Ok(Some(route)) if on_link(&route, lan.index) => route.prefix,
             Ok(_) => bits,
-            Err(error) => return Err(kernel_error(error)),
+            Err(error) => return Err(error.message()),
         },
     };
     let broadcast = match (ip, wanted.broadcast) {
@@ -237,12 +237,12 @@ fn find_link(
         return match socket.link(name) {
             Ok(Some(link)) => Ok(link),
             Ok(None) => Err(msg!(address_no_interface, name)),
-            Err(error) => Err(kernel_error(error)),
+            Err(error) => Err(error.message()),
         };
     }
     let index = match places.first().map(|place| place.index).or_else(|| home_card(socket, ip)) {
         Some(index) => index,
-        None => match socket.route_to(ip, None).map_err(kernel_error)? {
+        None => match socket.route_to(ip, None)? {
             Some(route) => route.index,
             None => {
                 return Err(msg!(address_no_route, ip));
@@ -259,7 +259,7 @@ fn find_link(
     match found {
         Ok(Some(link)) => Ok(link),
         Ok(None) => Err(msg!(address_interface_vanished, index)),
-        Err(error) => Err(kernel_error(error)),
+        Err(error) => Err(error.message()),
     }
 }
 

@@ -8,7 +8,7 @@
 //! the check and the renewal, the lease gate blocks the address and the next turn removes it.
 use super::address::{AddressPlan, lifetime};
 use super::claim::{self, RivalClaim};
-use super::events::{kernel_error, log_error, log_warning};
+use super::events::{log_error, log_warning};
 use super::held_address::{HeldAddress, Missing, NEVER, REFRESH, culprit};
 use super::listeners::{HeardFrame, Listeners};
 use super::neighbour_check::NeighbourCheck;
@@ -154,7 +154,7 @@ impl AddressKeeper {
                 && let Err(error) = held.plan.put(&mut self.socket)
                 && held.complain(now)
             {
-                log_error(group, &kernel_error(error));
+                log_error(group, &error.message());
             }
         }
         held.refresh_at
@@ -185,7 +185,7 @@ impl AddressKeeper {
         // Delete the address, so that `promote_secondaries` makes the next one primary. `keep` then
         // adds ours again.
         held.refresh_at = 0;
-        let removed = self.socket.delete_address(address).map_err(kernel_error);
+        let removed = self.socket.delete_address(address).map_err(Message::from);
         removed.inspect_err(|why| log_error(group, why)).is_ok()
     }
 
@@ -257,7 +257,7 @@ impl AddressKeeper {
         if !held.moved {
             if held.off {
                 let index = held.plan.address.index;
-                self.socket.set_up(index, true).map_err(kernel_error)?;
+                self.socket.set_up(index, true)?;
                 held.off = false;
             }
             let error = match held.plan.put(&mut self.socket) {
@@ -266,14 +266,14 @@ impl AddressKeeper {
             };
             let there = self.socket.link_by_index(held.plan.address.index);
             if !matches!(there, Ok(None)) {
-                return Err(kernel_error(error));
+                return Err(error.message());
             }
         }
         self.follow(held)?;
         if !self.may_add(held) {
             return Ok(false);
         }
-        held.plan.put(&mut self.socket).map(|()| true).map_err(kernel_error)
+        held.plan.put(&mut self.socket).map(|()| true).map_err(Message::from)
     }
 
     /// Looks up the address's interface again. Fails if the lease gate does not cover it in time.
@@ -281,7 +281,7 @@ impl AddressKeeper {
         held.moved = true;
         held.missing.get_or_insert(Missing::InterfaceGone);
         let name = &held.plan.lan.name;
-        let lan = match self.socket.link(name).map_err(kernel_error)? {
+        let lan = match self.socket.link(name)? {
             Some(lan) if lan.up => lan,
             Some(_) => return Err(msg!(address_its_interface_off, name)),
             None => return Err(msg!(address_its_interface_gone, name)),
@@ -317,7 +317,7 @@ impl AddressKeeper {
                     );
                 }
                 Err(error) if held.complain(now) => {
-                    log_error(group, &msg!(address_not_withdrawn, error = kernel_error(error)));
+                    log_error(group, &msg!(address_not_withdrawn, error = error.message()));
                 }
                 Err(_) => {}
             }

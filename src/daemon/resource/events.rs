@@ -2,7 +2,6 @@
 use latido_api::Level;
 use latido_api::event_log::log_event;
 use latido_messages::Message;
-use latido_platform::netlink::NetlinkError;
 
 /// Logs a warning. `label`: the resource (`web/nginx`), or its group.
 pub(super) fn log_warning(label: &str, message: &Message) {
@@ -11,9 +10,4 @@ pub(super) fn log_warning(label: &str, message: &Message) {
 
 pub(super) fn log_error(label: &str, message: &Message) {
     log_event(Level::Error, label, message);
-}
-
-/// The message of a failed netlink request.
-pub(super) fn kernel_error(error: NetlinkError) -> Message {
-    error.message()
 }

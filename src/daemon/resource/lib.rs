@@ -39,7 +39,6 @@ mod probe;
 mod promotable;
 mod readiness;
 mod recover;
-mod route;
 mod run;
 mod run_markers;
 mod script;
@@ -86,9 +85,9 @@ pub use prerequisites::prepare_units;
 pub use promotable::Roles;
 pub use readiness::{Obstacle, notify_obstacle, obstacles, server_check_obstacle};
 pub use recover::RepeatedFailure;
-pub use route::remove_stale as remove_stale_routes;
 pub use serving::CheckAnswer;
 pub use shared::AddressConflict;
+pub use source::remove_stale_routes;
 pub use sync_hooks::DataPhase;
 
 use latido_core::health::LocalHealth;

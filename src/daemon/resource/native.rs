@@ -3,13 +3,12 @@
 //! Each action runs in a separate process, because it may block in the kernel: a hung disk must not
 //! block the worker, which enforces the timeout. The worker treats that process like any other
 //! program and logs its output.
-use super::{kinds, mount, route, source};
-use latido_config::{Mount, ResourceSpec, Route};
+use super::{kinds, mount, source};
+use latido_config::ResourceSpec;
 use latido_driver::{ActionDeadline, NativeAction, NativeState, RECORDS, print_reason};
 use latido_messages::Message;
 use latido_platform::output::ScriptOutput;
 use serde::{Deserialize, Serialize};
-use std::net::IpAddr;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
@@ -24,16 +23,10 @@ const STOPPED: u8 = 3;
 
 /// The resource to act on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Native {
-    Mount(Mount, MountContext),
-    Route(Route),
-    Source(IpAddr),
-    /// A resource of the kind with this word. `has_unit`: it has processes.
-    Kind {
-        word: String,
-        settings: serde_json::Value,
-        has_unit: bool,
-    },
+pub(super) struct Native {
+    pub(super) spec: ResourceSpec,
+    /// Empty unless it is a mount.
+    pub(super) context: MountContext,
 }
 
 /// The state that a mount needs besides its configuration.
@@ -46,18 +39,11 @@ pub(super) struct MountContext {
 }
 
 impl Native {
-    /// `None` if this kind of resource is not built in.
-    pub(super) fn of(kind: &ResourceSpec) -> Option<Native> {
-        Some(match kind {
-            ResourceSpec::Mount(mount) => Native::Mount(mount.clone(), MountContext::default()),
-            ResourceSpec::Route(route) => Native::Route(route.clone()),
-            ResourceSpec::Source(address) => Native::Source(*address),
-            _ => {
-                let driver = kinds::of(kind)?;
-                let (word, has_unit) = (driver.word().to_owned(), driver.unit(kind).is_some());
-                Native::Kind { word, settings: driver.settings(kind)?, has_unit }
-            }
-        })
+    /// `None` for the kinds that the worker runs in its own thread.
+    pub(super) fn of(spec: &ResourceSpec) -> Option<Native> {
+        use ResourceSpec::{Address, Ipvs, Run};
+        let has_actions = !matches!(spec, Address(_) | Run(_) | Ipvs(_));
+        has_actions.then(|| Native { spec: spec.clone(), context: MountContext::default() })
     }
 
     /// Builds the command that runs `action`.
@@ -72,6 +58,7 @@ impl Native {
     /// Returns the exit code.
     fn act(self, action: &str, limit: ActionDeadline) -> Result<u8, Message> {
         use NativeAction::{Start, Status, Stop, Validate};
+        use NativeState::{Running, Stopped};
         let action = match action {
             "start" => Start,
             "stop" => Stop,
@@ -79,24 +66,26 @@ impl Native {
             "validate" => Validate,
             other => return Err(format!("unknown action {other}").into()),
         };
-        let done = |()| NativeState::Running;
-        let state = match (action, self) {
-            (_, Native::Kind { word, settings, .. }) => {
-                let driver = kinds::KINDS.iter().find(|kind| kind.word() == word);
-                driver.ok_or("unknown kind of resource")?.act(action, settings, limit)
+        let done = |()| Running;
+        let Native { spec, context } = &self;
+        let state = match (action, spec, spec.facts().actions) {
+            (Start, _, Some(it)) => it.start().map(done),
+            (Stop, _, Some(it)) => it.stop().map(done),
+            (Status, _, Some(it)) => {
+                it.is_running().map(|runs| if runs { Running } else { Stopped })
             }
-            (Start, Native::Mount(it, setting)) => mount::start(&it, &setting, limit).map(done),
-            (Start, Native::Route(route)) => route::start(&route).map(done),
-            (Start, Native::Source(address)) => source::start(address).map(done),
-            (Stop, Native::Mount(it, setting)) => mount::stop(&it, &setting, limit).map(done),
-            (Stop, Native::Route(route)) => route::stop(&route).map(done),
-            (Stop, Native::Source(address)) => source::stop(address).map(done),
-            (Status, Native::Mount(it, setting)) => mount::status(&it, &setting, limit),
-            (Status, Native::Route(route)) => route::status(&route),
-            (Status, Native::Source(address)) => source::status(address),
-            (Validate, _) => Err("unknown action validate".into()),
+            (Start, ResourceSpec::Mount(it), _) => mount::start(it, context, limit).map(done),
+            (Stop, ResourceSpec::Mount(it), _) => mount::stop(it, context, limit).map(done),
+            (Status, ResourceSpec::Mount(it), _) => mount::status(it, context, limit),
+            (Start, ResourceSpec::Source(it), _) => source::start(*it).map(done),
+            (Stop, ResourceSpec::Source(it), _) => source::stop(*it).map(done),
+            (Status, ResourceSpec::Source(it), _) => source::status(*it),
+            _ => match kinds::of(spec) {
+                Some(driver) => driver.act(action, spec, limit),
+                None => Err(format!("{} has no action {action:?}", spec.facts().key).into()),
+            },
         }?;
-        Ok(if action == Status && state == NativeState::Stopped { STOPPED } else { DONE })
+        Ok(if action == Status && state == Stopped { STOPPED } else { DONE })
     }
 }
 

@@ -1,7 +1,7 @@
 //! The probe of a group, which finds what already runs when an engine starts.
 use super::address::{OwnAddress, among, machines, resolve};
 use super::address_upkeep::yield_to_engine;
-use super::events::{kernel_error, log_warning};
+use super::events::log_warning;
 use super::held_address::HeldAddress;
 use super::script::ScriptStatus;
 use super::worker::{ScriptAbort, Worker};
@@ -23,7 +23,7 @@ impl Worker {
         let mut spare = 0;
         // Probe addresses first, so that they are kept alive while slow scripts run. List them only
         // once: with hundreds of addresses, one listing each would outlast a short lease.
-        let all = self.socket.addresses().map_err(kernel_error);
+        let all = self.socket.addresses().map_err(Message::from);
         for resource in &resources {
             if let ResourceSpec::Address(address) = &resource.kind {
                 yield_to_engine();
@@ -124,7 +124,7 @@ impl Worker {
                     if !held.iter().any(|held| held.plan.address.address == wanted.address) {
                         match plan.put(&mut self.socket) {
                             Ok(()) => held.push(HeldAddress::new(plan, false)),
-                            Err(error) => log_warning(label, &kernel_error(error)),
+                            Err(error) => log_warning(label, &error.message()),
                         }
                     }
                 }

@@ -47,13 +47,13 @@ impl Worker {
     /// The program of a resource, including the context for a mount.
     pub(super) fn program(&self, resource: &Resource) -> Result<ScriptKind, Message> {
         let mut program = ScriptKind::locate(&resource.kind)?;
-        if let ScriptKind::Native(Native::Mount(_, setting)) = &mut program {
+        if let ScriptKind::Native(Native { spec: ResourceSpec::Mount(_), context }) = &mut program {
             let before = self.group.resources.iter().take_while(|one| one.kind != resource.kind);
             let before = before.filter_map(|one| match &one.kind {
                 ResourceSpec::Mount(mount) => Some(mount.directory.clone()),
                 _ => None,
             });
-            *setting = MountContext { before: before.collect(), ran: self.has_run(resource) };
+            *context = MountContext { before: before.collect(), ran: self.has_run(resource) };
         }
         Ok(program)
     }

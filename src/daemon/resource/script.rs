@@ -196,7 +196,7 @@ impl ScriptKind {
 
     /// Whether it is of a kind that keeps its processes in a unit of its own.
     pub(super) fn has_own_unit(&self) -> bool {
-        matches!(self, ScriptKind::Native(Native::Kind { has_unit: true, .. }))
+        matches!(self, ScriptKind::Native(it) if crate::kinds::unit(&it.spec).is_some())
     }
 
     /// Creates the reader for an action's output.

@@ -3,7 +3,6 @@
 //! The machine's default route is never changed. A copy with another preferred source is inserted
 //! just before it in the main table: only there does the kernel remove an IPv4 route with its
 //! source address, even if Latido stalls or is killed.
-use super::events::kernel_error;
 use latido_driver::{NativeResult, NativeState};
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{
@@ -168,12 +167,12 @@ fn repaired(socket: &mut NetlinkSocket, it: IpAddr) -> NetlinkResult<DefaultRout
 
 /// Brings the copy in line with the machine's default route. Returns what has changed, for the log.
 pub(super) fn follow(socket: &mut NetlinkSocket, it: IpAddr) -> Result<Option<String>, Message> {
-    let defaults = repaired(socket, it).map_err(kernel_error)?;
-    let plan = defaults.plan(socket).map_err(kernel_error)?;
+    let defaults = repaired(socket, it)?;
+    let plan = defaults.plan(socket)?;
     let wanted = if let SourcePlan::Copies(wanted) = &plan { &wanted[..] } else { &[] };
     let changed = defaults.keep(socket, wanted).map_err(|error| match error.errno() {
         Errno::INVAL => not_local(it, &error),
-        _ => kernel_error(error),
+        _ => error.message(),
     })?;
     match plan {
         SourcePlan::Copies(_) => Ok(changed.then(|| format!("default route source set to {it}"))),
@@ -192,17 +191,32 @@ pub(super) fn start(it: IpAddr) -> NativeResult {
 
 pub(super) fn stop(it: IpAddr) -> NativeResult {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
-    let defaults = repaired(&mut socket, it).map_err(kernel_error)?;
-    if defaults.keep(&mut socket, &[]).map_err(kernel_error)? {
+    let defaults = repaired(&mut socket, it)?;
+    if defaults.keep(&mut socket, &[])? {
         println!("default route restored");
     }
     Ok(())
 }
 
+/// Removes a killed daemon's `source` routes, and its routes whose source address no longer exists.
+/// Returns whether there were any.
+pub fn remove_stale_routes() -> bool {
+    let Ok(mut socket) = NetlinkSocket::open() else { return false };
+    let Ok(addresses) = socket.addresses() else { return false };
+    let has_gone = |source| addresses.iter().all(|own| own.address != source);
+    let is_stale = |route: &&TableRoute| {
+        route.is_source_copy() && route.source().is_none()
+            || route.is_ours() && route.source().is_some_and(has_gone)
+    };
+    let routes = [true, false].map(|ipv4| socket.routes(ipv4).unwrap_or_default()).concat();
+    routes.iter().filter(is_stale).filter(|route| socket.delete_route(route) == Ok(true)).count()
+        > 0
+}
+
 pub(super) fn status(it: IpAddr) -> Result<NativeState, Message> {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
-    let defaults = DefaultRoutes::read(&mut socket, it).map_err(kernel_error)?;
-    let runs = match defaults.plan(&mut socket).map_err(kernel_error)? {
+    let defaults = DefaultRoutes::read(&mut socket, it)?;
+    let runs = match defaults.plan(&mut socket)? {
         SourcePlan::Copies(wanted) => {
             wanted.len() == defaults.copies.len() && wanted.iter().all(|it| defaults.has(it))
         }

@@ -3,7 +3,7 @@
 #![cfg_attr(doc, doc = include_str!("services.md"))]
 use super::address::{OwnAddress, machines, places, resolve};
 use super::address_upkeep::yield_to_engine;
-use super::events::{kernel_error, log_error, log_warning};
+use super::events::{log_error, log_warning};
 use super::held_address::{HeldAddress, Missing};
 use super::promotable::Unpromoted;
 use super::shared::ResourcesShared;
@@ -358,7 +358,7 @@ impl Worker {
         }
         {
             let mut held = lock(&self.shared.groups[self.id.index()]);
-            plan.put(&mut self.socket).map_err(kernel_error)?;
+            plan.put(&mut self.socket)?;
             let mac = plan.link.mac.filter(|_| !plan.link.no_arp && !plan.link.loopback);
             let mut announced = false;
             if let (Some(mac), Some(packets)) = (mac, &self.shared.packets) {
@@ -484,8 +484,8 @@ impl Worker {
 /// Removes an address and the interface created for it, even if an earlier configuration created
 /// that interface. Returns false if the address no longer existed.
 fn remove(socket: &mut NetlinkSocket, place: &IfAddress) -> Result<bool, Message> {
-    let link = socket.link_by_index(place.index).map_err(kernel_error)?;
-    let removed = socket.delete_address(place).map_err(kernel_error)?;
+    let link = socket.link_by_index(place.index)?;
+    let removed = socket.delete_address(place)?;
     if let Some(mac) = link.filter(virtual_mac::is_ours).and_then(|link| link.mac) {
         virtual_mac::remove_unused(socket, mac)?;
     }

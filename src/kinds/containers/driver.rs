@@ -7,7 +7,6 @@ use latido_driver::{
 };
 use latido_messages::Message;
 use latido_platform::process_tree::Family;
-use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -32,22 +31,18 @@ impl KindDriver for ContainerDriver {
         compose_of(spec).is_some()
     }
 
-    fn settings(&self, spec: &ResourceSpec) -> Option<Value> {
-        serde_json::to_value(compose_of(spec)?).ok()
-    }
-
     fn act(
         &self,
         action: NativeAction,
-        settings: Value,
+        spec: &ResourceSpec,
         limit: ActionDeadline,
     ) -> Result<NativeState, Message> {
-        let it: Compose = serde_json::from_value(settings).map_err(|error| error.to_string())?;
+        let it = compose_of(spec).ok_or("the resource has no Compose file")?;
         match action {
-            NativeAction::Start => compose::start(&it, limit).map(|()| NativeState::Running),
-            NativeAction::Stop => compose::stop(&it, limit).map(|()| NativeState::Stopped),
-            NativeAction::Validate => compose::validate(&it, limit).map(|()| NativeState::Running),
-            NativeAction::Status => compose::status(&it, limit),
+            NativeAction::Start => compose::start(it, limit).map(|()| NativeState::Running),
+            NativeAction::Stop => compose::stop(it, limit).map(|()| NativeState::Stopped),
+            NativeAction::Validate => compose::validate(it, limit).map(|()| NativeState::Running),
+            NativeAction::Status => compose::status(it, limit),
         }
     }
 

@@ -5,7 +5,6 @@ use latido_driver::machine::{is_installed, module};
 use latido_driver::{ActionDeadline, EarlierResources, Inspection, KindDriver, KindSensor};
 use latido_driver::{NativeAction, NativeState, Readiness, SensorContext};
 use latido_messages::{Message, msg};
-use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -28,17 +27,13 @@ impl KindDriver for StorageDriver {
         name_of(spec).is_some()
     }
 
-    fn settings(&self, spec: &ResourceSpec) -> Option<Value> {
-        name_of(spec).map(Value::from)
-    }
-
     fn act(
         &self,
         action: NativeAction,
-        settings: Value,
+        spec: &ResourceSpec,
         limit: ActionDeadline,
     ) -> Result<NativeState, Message> {
-        let name = settings.as_str().ok_or("the resource has no name")?;
+        let name = name_of(spec).ok_or("the resource has no name")?;
         match action {
             NativeAction::Start => drbd::start(name, limit).map(|()| NativeState::Running),
             NativeAction::Stop => drbd::stop(name, limit).map(|()| NativeState::Stopped),

@@ -2,7 +2,7 @@
 use super::DISKS;
 use crate::diagnostic::Diagnostics;
 use crate::raw::{RawGroup, RawResource};
-use crate::{ConfigSource, ResourceSpec};
+use crate::{ConfigSource, Footprint, ResourceSpec};
 
 /// Scripts and agents that neither need nor provide storage.
 const HELPERS: [&str; 10] = [
@@ -38,18 +38,17 @@ fn role(kind: &ResourceSpec) -> DiskRole {
         _ => DiskRole::User,
     };
     match kind {
-        ResourceSpec::Mount(_) => DiskRole::Mount,
-        ResourceSpec::Drbd(_) => DiskRole::Device,
         ResourceSpec::Service { name, .. } => of(name),
         ResourceSpec::Script { script, .. } => {
             of(&script.file_name().unwrap_or_default().to_string_lossy())
         }
         ResourceSpec::Ocf(ocf) => of(&ocf.agent),
-        ResourceSpec::Run(_) | ResourceSpec::Compose(_) => DiskRole::User,
-        ResourceSpec::Address(_)
-        | ResourceSpec::Route(_)
-        | ResourceSpec::Source(_)
-        | ResourceSpec::Ipvs(_) => DiskRole::Other,
+        _ => match kind.facts().footprint {
+            Footprint::FileSystem => DiskRole::Mount,
+            Footprint::Device => DiskRole::Device,
+            Footprint::Processes => DiskRole::User,
+            Footprint::Network | Footprint::Lasting => DiskRole::Other,
+        },
     }
 }
 

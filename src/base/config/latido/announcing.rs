@@ -11,14 +11,14 @@ const EVERY_MAX: Duration = Duration::from_secs(86_400);
 
 /// The announcement keys as written in the file.
 #[derive(Clone, Default)]
-pub(super) struct RawAnnouncing {
+pub(crate) struct RawAnnouncing {
     every: Option<Duration>,
     check: Option<Located<bool>>,
     neighbours: Option<Located<Vec<Ipv4Addr>>>,
 }
 
 impl RawAnnouncing {
-    pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> RawAnnouncing {
+    pub(crate) fn read(table: &TomlTable, report: &mut Diagnostics) -> RawAnnouncing {
         let check = table.boolean("announce_check", report);
         RawAnnouncing {
             every: read_every(table, report),
@@ -28,7 +28,7 @@ impl RawAnnouncing {
     }
 
     /// Takes unset keys from `other`.
-    pub(super) fn or(self, other: &RawAnnouncing) -> RawAnnouncing {
+    pub(crate) fn or(self, other: &RawAnnouncing) -> RawAnnouncing {
         let other = other.clone();
         RawAnnouncing {
             every: self.every.or(other.every),
@@ -38,7 +38,7 @@ impl RawAnnouncing {
     }
 
     /// Reports keys that do not apply to the address's family.
-    pub(super) fn check_family(&self, address: IpAddr, report: &mut Diagnostics) {
+    pub(crate) fn check_family(&self, address: IpAddr, report: &mut Diagnostics) {
         if address.is_ipv4() {
             return;
         }
@@ -54,7 +54,7 @@ impl RawAnnouncing {
         }
     }
 
-    pub(super) fn announcing(self) -> Announcing {
+    pub(crate) fn announcing(self) -> Announcing {
         let usual = Announcing::default();
         Announcing {
             every: self.every.unwrap_or(usual.every),

@@ -7,7 +7,7 @@ use crate::balance::{
 };
 use crate::diagnostic::{At, Diagnostics, Located};
 use crate::suggest::did_you_mean;
-use crate::{IpvsPart, ResourceSpec, values};
+use crate::values;
 use latido_platform::ipvs::{
     Forwarding, IpvsServer, IpvsService, Persistence, SchedulerFlags, ServiceKey,
 };
@@ -76,7 +76,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> RawBalance
     }
     raw.sync_id = table.integer("sync_id", 0..=255, report).and_then(|id| id.try_into().ok());
     let dir = table.string("maintenance_dir", report);
-    raw.maintenance_dir = dir.map(|dir| super::resource_kinds::full_path(dir, report));
+    raw.maintenance_dir = dir.map(|dir| super::table::full_path(dir, report));
     raw.timeouts = TIMEOUT_KEYS.map(|key| {
         let span = table.duration(key, report)?;
         let seconds = u32::try_from(span.value.as_secs()).unwrap_or(u32::MAX);
@@ -88,18 +88,8 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> RawBalance
     raw
 }
 
-/// Reads a resource of the form `{ ipvs = "table" }`.
-pub(super) fn resource(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
-    if table.has("check") {
-        let message = "`check` does not apply to an ipvs resource";
-        report.error(table.at("check"), message, "move it to [[balance]]");
-    }
-    let parts = [IpvsPart::Table, IpvsPart::Sync];
-    Some(ResourceSpec::Ipvs(parts[choice(table, "ipvs", &parts.map(IpvsPart::word), report)?]))
-}
-
 /// Reads `key` and returns the index of its value in `words`. Reports any other value.
-fn choice(
+pub(crate) fn choice(
     table: &TomlTable,
     key: &'static str,
     words: &[&str],

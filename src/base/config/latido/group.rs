@@ -1,51 +1,26 @@
 //! `[[group]]` and its resources.
 use super::announcing::RawAnnouncing;
 use super::table::{TomlTable, keys_of};
-use super::{checks, monitoring, resource_kinds, tracking, volume};
+use super::{checks, monitoring, tracking, volume};
 use crate::diagnostic::{Diagnostics, Located};
+use crate::kinds::{GroupDraft, KINDS, KindEntry};
 use crate::raw::{RawGroup, RawResource};
 use crate::suggest::did_you_mean;
-use crate::{AddressConfig, Failback, Monitoring, ResourceSpec, VolumeConfig, announcing, values};
+use crate::{Failback, VolumeConfig};
 use std::collections::BTreeSet;
-use std::net::IpAddr;
-use std::path::PathBuf;
 use std::time::Duration;
 
 /// Longest start or stop timeout.
 const TIMEOUT_MAX: Duration = Duration::from_secs(86_400);
-/// The resource types: the key that selects each, its name in messages, and its specific keys.
-pub(super) const KINDS: [(&str, &str, &[&str]); 12] = [
-    (
-        "address",
-        "an address",
-        &[
-            "interface",
-            "label",
-            "broadcast",
-            "reannounce",
-            "announce_check",
-            "neighbours",
-            "virtual_mac",
-        ],
-    ),
-    ("service", "a service", &["script_dirs"]),
-    ("script", "a script", &["args", "script_dirs"]),
-    ("compose", "a Compose file", &["engine", "no_warn"]),
-    ("run", "a program", &["user", "group", "directory", "env", "limits"]),
-    ("mount", "a mount", &["device", "type", "options", "fsck"]),
-    ("drbd", "a DRBD resource", &[]),
-    ("volume", "a volume", volume::KEYS),
-    ("route", "a route", &[]),
-    ("source", "a source address", &[]),
-    ("ipvs", "an ipvs resource", &[]),
-    // Any other key is a parameter of the agent.
-    ("ocf", "an OCF agent", &[]),
-];
+/// The kinds whose keys are a mistake beside `ocf`. That of any other kind is an agent's parameter.
+const NO_PARAMETERS: [&str; 10] =
+    ["address", "service", "script", "run", "mount", "drbd", "route", "source", "ipvs", "ocf"];
 /// Keys common to all resources, apart from the monitoring keys.
 pub(super) const COMMON: [&str; 4] = ["start_timeout", "stop_timeout", "check", "replaces"];
 
-fn common() -> Vec<&'static str> {
-    COMMON.into_iter().chain(monitoring::KEYS).collect()
+/// The keys that every resource may have.
+pub(crate) fn common_keys() -> impl Iterator<Item = &'static str> {
+    COMMON.into_iter().chain(monitoring::KEYS)
 }
 
 /// Reads all groups, and the volumes among their resources.
@@ -83,20 +58,19 @@ pub(super) fn read(
         }
         let lower = |node: Located<String>| Located::new(node.value.to_ascii_lowercase(), node.at);
         let failback = read_failback(&table, report);
-        let group = name.as_ref().map_or("", |name| &name.value);
-        let announced = RawAnnouncing::read(&table, report);
-        let usual = GroupDefaults {
+        let mut group = GroupDraft {
             cluster: &cluster,
-            group,
+            name: name.as_ref().map_or("", |name| &name.value),
             owners: prefer.len(),
-            announced,
+            announced: RawAnnouncing::read(&table, report),
             monitoring: &monitoring,
+            volumes: &mut volumes,
         };
         let mut resources = Vec::new();
         for table in table.tables("resources", "a resource", report) {
-            let known = volumes.len();
-            let Some(first) = read_resource(&table, &usual, &mut volumes, report) else { continue };
-            let mounts = volumes.get(known).map(|volume| volume::mounts(volume, &first));
+            let known = group.volumes.len();
+            let Some(first) = read_resource(&table, &mut group, report) else { continue };
+            let mounts = group.volumes.get(known).map(|volume| volume::mounts(volume, &first));
             resources.extend([first].into_iter().chain(mounts.unwrap_or_default()));
         }
         let all_nodes = nodes.as_deref().unwrap_or_default();
@@ -164,51 +138,24 @@ fn read_failback(table: &TomlTable, report: &mut Diagnostics) -> Failback {
     }
 }
 
-/// Defaults for all resources of a group.
-struct GroupDefaults<'a> {
-    cluster: &'a str,
-    group: &'a str,
-    /// The number of nodes that may own it.
-    owners: usize,
-    announced: RawAnnouncing,
-    monitoring: &'a Monitoring,
-}
-
-/// Reads one resource. A volume is added to `volumes`, and its disk is returned.
+/// Reads one resource. A volume is added to those of `group`, and its disk is returned.
 fn read_resource(
     table: &TomlTable,
-    usual: &GroupDefaults<'_>,
-    volumes: &mut Vec<VolumeConfig>,
+    group: &mut GroupDraft,
     report: &mut Diagnostics,
 ) -> Option<RawResource> {
-    let mut found: Vec<_> = KINDS.iter().filter(|(key, ..)| table.has(key)).collect();
-    // Beside `ocf`, these keys are parameters of the agent.
-    found.retain(|(key, ..)| !["volume", "compose"].contains(key) || !table.has("ocf"));
-    let common = common();
-    if !table.has("ocf") {
-        let own = KINDS.iter().flat_map(|(key, _, keys)| std::iter::once(key).chain(*keys));
-        let known: Vec<&str> = own.copied().chain(common.iter().copied()).collect();
-        table.only(&known, report);
-        if let [(_, what, keys)] = found[..] {
-            refuse(table, keys, what, report);
+    let mut found = Vec::from_iter(KINDS.iter().filter(|kind| table.has(kind.key)));
+    if table.has("ocf") {
+        found.retain(|kind| NO_PARAMETERS.contains(&kind.key));
+    } else {
+        let own = KINDS.iter().flat_map(|kind| std::iter::once(&kind.key).chain(kind.keys));
+        table.only(&Vec::from_iter(own.copied().chain(common_keys())), report);
+        if let [kind] = found[..] {
+            refuse_others(table, kind, report);
         }
     }
     let kind = match found[..] {
-        [("address", ..)] => read_address(table, usual, report),
-        [("service", ..)] => read_service(table, report),
-        [("script", ..)] => read_script(table, report),
-        [("compose", ..)] => resource_kinds::compose(table, report),
-        [("run", ..)] => resource_kinds::run(table, report),
-        [("mount", ..)] => resource_kinds::mount(table, report),
-        [("drbd", ..)] => resource_kinds::drbd(table, report),
-        [("volume", ..)] => {
-            volumes.push(volume::read(table, (usual.group, usual.owners), volumes, report)?);
-            volumes.last().map(VolumeConfig::disk)
-        }
-        [("route", ..)] => resource_kinds::route(table, report),
-        [("source", ..)] => resource_kinds::source(table, report),
-        [("ipvs", ..)] => super::balance::resource(table, report),
-        [("ocf", ..)] => resource_kinds::ocf(table, &common, report),
+        [kind] => (kind.read)(table, group, report),
         [] => {
             let fix = "add `address = \"192.168.0.20/24\"`, `service = \"vsftpd\"` or `script = \
                  \"/path\"`";
@@ -216,7 +163,7 @@ fn read_resource(
             None
         }
         _ => {
-            let keys: Vec<&str> = found.iter().map(|(key, ..)| *key).collect();
+            let keys: Vec<&str> = found.iter().map(|kind| kind.key).collect();
             let message =
                 format!("a resource can have only one type, found {}", keys.join(" and "));
             report.error(table.at, message, "write one `{ … }` for each");
@@ -237,164 +184,17 @@ fn read_resource(
         kind: kind?,
         start_timeout,
         stop_timeout,
-        monitoring: monitoring::read(table, usual.monitoring, report),
+        monitoring: monitoring::read(table, group.monitoring, report),
         checks: checks::read(table, report),
         replaces: table.string("replaces", report).map(|script| script.value),
     })
 }
 
-/// Reports the keys that do not apply to a resource type that accepts only `keys`.
-fn refuse(table: &TomlTable, keys: &[&str], kind: &str, report: &mut Diagnostics) {
-    let others = BTreeSet::from_iter(KINDS.iter().flat_map(|(_, _, keys)| *keys));
-    for key in others.into_iter().filter(|key| table.has(key) && !keys.contains(key)) {
-        let message = format!("`{key}` does not apply to {kind}");
+/// Reports the keys that belong to other kinds.
+fn refuse_others(table: &TomlTable, kind: &KindEntry, report: &mut Diagnostics) {
+    let others = BTreeSet::from_iter(KINDS.iter().flat_map(|kind| kind.keys));
+    for key in others.into_iter().filter(|key| table.has(key) && !kind.keys.contains(key)) {
+        let message = format!("`{key}` does not apply to {}", kind.title);
         report.error(table.at(key), message, "remove it");
     }
-}
-
-fn read_address(
-    table: &TomlTable,
-    usual: &GroupDefaults<'_>,
-    report: &mut Diagnostics,
-) -> Option<ResourceSpec> {
-    let text = table.string("address", report)?;
-    // Spaces at either end and around the `/` are ignored.
-    let (address, bits) = match text.value.split_once('/') {
-        Some((address, bits)) => (address.trim(), Some(bits.trim())),
-        None => (text.value.trim(), None),
-    };
-    let Ok(address) = address.parse::<IpAddr>() else {
-        let fix = match values::address_meant(&text.value) {
-            Some(meant) => format!("did you mean \"{meant}\"?"),
-            None => "write it as \"192.168.0.20/24\" or \"2001:db8::20/64\"".to_string(),
-        };
-        report.error(text.at, format!("`{}` is not a valid address", text.value), fix);
-        return None;
-    };
-    let prefix = match bits.map(|bits| values::prefix(bits, address)).transpose() {
-        Ok(prefix) => prefix,
-        Err(fix) => {
-            let message = format!("`/{}` is not a valid prefix length", bits.unwrap_or_default());
-            report.error(text.at, message, fix);
-            None
-        }
-    };
-    let interface = table.string("interface", report);
-    if let Some(name) = &interface
-        && let Err(fix) = values::interface(&name.value)
-    {
-        let fix = if name.value.contains(':') {
-            format!("{fix}; for an alias, use `label = \"{}\"`", name.value)
-        } else {
-            fix
-        };
-        report.error(name.at, format!("`{}` is not a valid interface", name.value), fix);
-    } else if let Some(name) = interface.as_ref().filter(|name| name.value.contains([',', ';'])) {
-        let message = format!("`{}` is not a valid interface", name.value);
-        report.stops_group(name.at, message, "specify one interface, such as \"eth0\"");
-    }
-    let label = table.string("label", report).map(|label| label.value);
-    let broadcast = table.string("broadcast", report).and_then(|text| {
-        let parsed = text.value.parse().ok();
-        if parsed.is_none() {
-            report.error(
-                text.at,
-                format!("`{}` is not a valid address", text.value),
-                "for example \"192.168.0.255\"",
-            );
-        }
-        parsed
-    });
-    let interface = interface.map(|name| name.value);
-    let announced = RawAnnouncing::read(table, report);
-    announced.check_family(address, report);
-    let mut announcing = announced.or(&usual.announced).announcing();
-    if address.is_ipv6() {
-        // The group's `neighbours` apply only to its IPv4 addresses.
-        announcing.neighbours.clear();
-    }
-    let virtual_mac = virtual_mac(table, usual, address, report);
-    Some(ResourceSpec::Address(AddressConfig {
-        address,
-        prefix,
-        interface,
-        label,
-        broadcast,
-        announcing,
-        virtual_mac,
-        spare: false,
-    }))
-}
-
-/// Reads the virtual MAC: `true` for a generated address, or the address itself.
-fn virtual_mac(
-    table: &TomlTable,
-    usual: &GroupDefaults<'_>,
-    address: IpAddr,
-    report: &mut Diagnostics,
-) -> Option<[u8; 6]> {
-    let Some(text) = table.value("virtual_mac")?.value.as_str() else {
-        let generated = || announcing::virtual_mac(usual.cluster, usual.group, address);
-        return table.boolean("virtual_mac", report)?.then(generated);
-    };
-    let mac = text.parse().ok().map(crate::Mac::octets);
-    if mac.is_none() {
-        let message = "`virtual_mac` must be true or false, or a unicast MAC address";
-        report.error(table.at("virtual_mac"), message, "for example \"00:00:5e:00:01:33\"");
-    }
-    mac
-}
-
-fn read_service(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
-    let text = table.string("service", report)?;
-    let name = text.value.strip_suffix(".service").unwrap_or(&text.value).to_string();
-    let odd = |c: char| c == '/' || c.is_whitespace() || c.is_control();
-    if name.is_empty() || name.len() > 255 || name.starts_with('-') || name.contains(odd) {
-        let fix = match service_meant(&text.value) {
-            Some(meant) => format!("write only the name: \"{meant}\""),
-            None => "use the name of a systemd unit or of a script in /etc/init.d; for a path use \
-                 `script`"
-                .to_string(),
-        };
-        report.error(text.at, format!("`{}` is not a valid service name", text.value), fix);
-    } else if name.parse::<IpAddr>().is_ok() || values::looks_numeric(&name) {
-        let message = format!("`{name}` is an address, not a service");
-        report.stops_group(text.at, message, format!("write `{{ address = \"{name}\" }}`"));
-    }
-    Some(ResourceSpec::Service { name, script_dirs: read_dirs(table, report) })
-}
-
-/// Extracts the service name from a command such as `systemctl start vsftpd`.
-fn service_meant(text: &str) -> Option<&str> {
-    const COMMAND: [&str; 9] =
-        ["sudo", "systemctl", "service", "start", "stop", "restart", "status", "enable", "--now"];
-    let mut names = text.split_whitespace().filter(|word| !COMMAND.contains(word));
-    let name = names.next().filter(|_| names.next().is_none())?;
-    let name = name.strip_prefix("/etc/init.d/").unwrap_or(name);
-    (!name.contains('/') && !name.starts_with('-')).then_some(name)
-}
-
-fn read_script(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
-    let text = table.string("script", report)?;
-    let script_dirs = read_dirs(table, report);
-    let bare = !text.value.is_empty() && !text.value.contains('/') && !script_dirs.is_empty();
-    if !bare && !text.value.starts_with('/') {
-        let fix = "start it with `/`, or set the search path with `script_dirs`";
-        report.error(text.at, format!("`{}` is not an absolute path", text.value), fix);
-    }
-    let args = table.strings("args", report).unwrap_or_default();
-    let args = args.into_iter().map(|arg| arg.value).collect();
-    Some(ResourceSpec::Script { script: PathBuf::from(text.value), args, script_dirs })
-}
-
-fn read_dirs(table: &TomlTable, report: &mut Diagnostics) -> Vec<PathBuf> {
-    let dirs = table.strings("script_dirs", report).unwrap_or_default();
-    for dir in dirs.iter().filter(|dir| !dir.value.starts_with('/')) {
-        report.error(
-            dir.at,
-            format!("`{}` is not an absolute path", dir.value),
-            "start it with `/`",
-        );
-    }
-    dirs.into_iter().map(|dir| PathBuf::from(dir.value)).collect()
 }

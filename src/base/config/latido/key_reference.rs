@@ -81,7 +81,7 @@ fn sections() -> Vec<KeySection> {
 
 /// The keys that the parser accepts, by the name of their list in `keys.toml`.
 fn accepted() -> BTreeMap<&'static str, Vec<&'static str>> {
-    let resources = group::KINDS.iter().flat_map(|(kind, _, keys)| [&[*kind], *keys].concat());
+    let resources = crate::kinds::KINDS.iter().flat_map(|it| [&[it.key], it.keys].concat());
     let resources = resources.chain(group::COMMON).chain(["params", "promotable"]);
     let checks = checks::KINDS.iter().flat_map(|(kind, keys)| [&[*kind], *keys].concat());
     let checks = checks.chain(Protocol::ALL.map(Protocol::word)).chain(checks::TIMES);

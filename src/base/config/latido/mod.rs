@@ -1,11 +1,11 @@
 //! The reader that turns `latido.toml` into `Raw`. Unknown keys are errors.
-mod announcing;
-mod balance;
+pub(super) mod announcing;
+pub(super) mod balance;
 mod checks;
 mod ddns;
 mod drill;
 mod fence;
-mod group;
+pub(super) mod group;
 mod health;
 mod hooks;
 #[cfg(test)]
@@ -18,14 +18,13 @@ mod panel;
 pub(super) mod per_node;
 mod programs;
 mod references;
-mod resource_kinds;
 mod service_files;
 mod sync;
 mod syntax;
-mod table;
+pub(super) mod table;
 mod tracking;
 mod uplink;
-mod volume;
+pub(super) mod volume;
 mod volume_edits;
 mod watchdog;
 mod web;
@@ -43,7 +42,6 @@ use super::{
 pub use balance::virtual_services_of;
 pub use link::{ETHERTYPE, PORT};
 pub use monitor::plan_of;
-pub use resource_kinds::parse_route;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 pub use sync::own_place;

@@ -1,5 +1,4 @@
 //! The reader of `[[program]]` and `[environment]`.
-use super::resource_kinds;
 use super::table::{TomlTable, keys_of};
 use crate::Program;
 use crate::diagnostic::Diagnostics;
@@ -26,5 +25,5 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<Progra
 
 /// Reads `[environment]`.
 pub(super) fn environment(document: &TomlTable, report: &mut Diagnostics) -> Vec<(String, String)> {
-    resource_kinds::texts(document, "environment", report)
+    super::table::texts(document, "environment", report)
 }

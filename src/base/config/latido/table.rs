@@ -9,7 +9,7 @@ use toml::de::{DeTable, DeValue};
 
 /// The valid keys of each table, also used to suggest where a misplaced key belongs. `keys.toml`
 /// describes each for the manual.
-pub(super) const KEYS: [(&str, &[&str]); 27] = [
+pub(crate) const KEYS: [(&str, &[&str]); 27] = [
     ("[cluster]", &["name", "nodes"]),
     ("[[witness]]", &["name"]),
     ("[timing]", &["interval", "warn", "dead", "initial_dead", "failback_delay"]),
@@ -202,7 +202,7 @@ pub(super) const KEYS: [(&str, &[&str]); 27] = [
 ];
 
 /// Top-level keys.
-pub(super) const TOP: [&str; 31] = [
+pub(crate) const TOP: [&str; 31] = [
     "realtime",
     "monitor",
     "watch",
@@ -237,24 +237,24 @@ pub(super) const TOP: [&str; 31] = [
 ];
 
 /// The keys that are valid in the named table.
-pub(super) fn keys_of(table: &str) -> &'static [&'static str] {
+pub(crate) fn keys_of(table: &str) -> &'static [&'static str] {
     KEYS.iter().find(|(name, _)| *name == table).map_or(&[], |(_, keys)| keys)
 }
 
 /// A table of the document.
 #[derive(Clone, Copy)]
-pub(super) struct TomlTable<'a> {
-    pub(super) table: &'a DeTable<'a>,
+pub(crate) struct TomlTable<'a> {
+    pub(crate) table: &'a DeTable<'a>,
     /// The name used in messages, such as `[timing]`.
-    pub(super) name: &'static str,
-    pub(super) at: At,
+    pub(crate) name: &'static str,
+    pub(crate) at: At,
     file: usize,
 }
 
 /// A value of a table.
-pub(super) struct TomlValue<'a> {
-    pub(super) value: &'a DeValue<'a>,
-    pub(super) at: At,
+pub(crate) struct TomlValue<'a> {
+    pub(crate) value: &'a DeValue<'a>,
+    pub(crate) at: At,
     key: &'a str,
 }
 
@@ -264,12 +264,12 @@ fn at_of<T>(file: usize, spanned: &Spanned<T>) -> At {
 
 impl<'a> TomlTable<'a> {
     /// Wraps the document's root table.
-    pub(super) fn document(table: &'a DeTable<'a>, file: usize) -> Self {
+    pub(crate) fn document(table: &'a DeTable<'a>, file: usize) -> Self {
         TomlTable { table, name: "the file", at: At::file(file), file }
     }
 
     /// Reports every key that is not in `known`.
-    pub(super) fn only(&self, known: &[&str], report: &mut Diagnostics) {
+    pub(crate) fn only(&self, known: &[&str], report: &mut Diagnostics) {
         for key in self.table.keys() {
             let word: &str = key.get_ref();
             if known.contains(&word) {
@@ -290,21 +290,21 @@ impl<'a> TomlTable<'a> {
     }
 
     /// Returns the value of `key`, regardless of its type.
-    pub(super) fn value(&self, key: &'a str) -> Option<TomlValue<'a>> {
+    pub(crate) fn value(&self, key: &'a str) -> Option<TomlValue<'a>> {
         let value = self.table.get(key)?;
         Some(TomlValue { value: value.get_ref(), at: at_of(self.file, value), key })
     }
 
     /// The location of a value, or of the table if the key is absent.
-    pub(super) fn at(&self, key: &str) -> At {
+    pub(crate) fn at(&self, key: &str) -> At {
         self.table.get(key).map_or(self.at, |value| at_of(self.file, value))
     }
 
-    pub(super) fn has(&self, key: &str) -> bool {
+    pub(crate) fn has(&self, key: &str) -> bool {
         self.table.contains_key(key)
     }
 
-    pub(super) fn string(&self, key: &'a str, report: &mut Diagnostics) -> Option<Located<String>> {
+    pub(crate) fn string(&self, key: &'a str, report: &mut Diagnostics) -> Option<Located<String>> {
         let value = self.value(key)?;
         match value.value {
             DeValue::String(text) if text.contains('\0') => {
@@ -316,7 +316,7 @@ impl<'a> TomlTable<'a> {
         }
     }
 
-    pub(super) fn duration(
+    pub(crate) fn duration(
         &self,
         key: &'a str,
         report: &mut Diagnostics,
@@ -337,7 +337,7 @@ impl<'a> TomlTable<'a> {
         }
     }
 
-    pub(super) fn integer(
+    pub(crate) fn integer(
         &self,
         key: &'a str,
         range: RangeInclusive<u32>,
@@ -356,7 +356,7 @@ impl<'a> TomlTable<'a> {
         }
     }
 
-    pub(super) fn boolean(&self, key: &'a str, report: &mut Diagnostics) -> Option<bool> {
+    pub(crate) fn boolean(&self, key: &'a str, report: &mut Diagnostics) -> Option<bool> {
         let value = self.value(key)?;
         match value.value {
             DeValue::Boolean(yes) => Some(*yes),
@@ -365,7 +365,7 @@ impl<'a> TomlTable<'a> {
     }
 
     /// Reads an array of strings.
-    pub(super) fn strings(
+    pub(crate) fn strings(
         &self,
         key: &'a str,
         report: &mut Diagnostics,
@@ -391,7 +391,7 @@ impl<'a> TomlTable<'a> {
 
     /// An array of strings and string arrays: `["a", ["b", "c"]]`. A string counts as a list of
     /// one.
-    pub(super) fn lists(
+    pub(crate) fn lists(
         &self,
         key: &'a str,
         report: &mut Diagnostics,
@@ -435,7 +435,7 @@ impl<'a> TomlTable<'a> {
     }
 
     /// The items of an array, of any type.
-    pub(super) fn items(&self, key: &'a str, report: &mut Diagnostics) -> Vec<TomlValue<'a>> {
+    pub(crate) fn items(&self, key: &'a str, report: &mut Diagnostics) -> Vec<TomlValue<'a>> {
         let Some(value) = self.value(key) else { return Vec::new() };
         let DeValue::Array(items) = value.value else {
             return value.wrong("a list: [\"…\", \"…\"]", report).unwrap_or_default();
@@ -446,12 +446,12 @@ impl<'a> TomlTable<'a> {
     }
 
     /// Converts `value` to a table. Returns `None` if it has another type.
-    pub(super) fn inline(&self, value: &TomlValue<'a>, name: &'static str) -> Option<Self> {
+    pub(crate) fn inline(&self, value: &TomlValue<'a>, name: &'static str) -> Option<Self> {
         Some(TomlTable { table: value.value.as_table()?, name, at: value.at, file: self.file })
     }
 
     /// The table `[key]`.
-    pub(super) fn table(
+    pub(crate) fn table(
         &self,
         key: &'a str,
         name: &'static str,
@@ -465,7 +465,7 @@ impl<'a> TomlTable<'a> {
     }
 
     /// The tables `[[key]]`, or the inline tables of a list.
-    pub(super) fn tables(
+    pub(crate) fn tables(
         &self,
         key: &'a str,
         name: &'static str,
@@ -499,7 +499,7 @@ impl<'a> TomlTable<'a> {
 
 impl TomlValue<'_> {
     /// Reports a value of the wrong type.
-    pub(super) fn wrong<T>(&self, wanted: &str, report: &mut Diagnostics) -> Option<T> {
+    pub(crate) fn wrong<T>(&self, wanted: &str, report: &mut Diagnostics) -> Option<T> {
         let message = format!("`{}` is {}", self.key, type_name(self.value));
         let mut fix = format!("it must be {wanted}");
         if self.value.is_table() && !wanted.contains("table") {
@@ -519,4 +519,54 @@ fn type_name(value: &DeValue) -> &'static str {
         DeValue::Array(_) => "a list",
         DeValue::Table(_) => "a table",
     }
+}
+
+/// Reads a string, number or boolean as a string.
+pub(crate) fn text_of(table: &TomlTable, key: &str, report: &mut Diagnostics) -> Option<String> {
+    let value = table.value(key)?;
+    plain(value.value).or_else(|| value.wrong("a string, a number, true or false", report))
+}
+
+fn plain(value: &DeValue) -> Option<String> {
+    match value {
+        DeValue::String(text) if !text.contains('\0') => Some(text.to_string()),
+        DeValue::Integer(number) => Some(number.to_string()),
+        DeValue::Float(number) => Some(number.as_str().to_string()),
+        DeValue::Boolean(yes) => Some(yes.to_string()),
+        _ => None,
+    }
+}
+
+/// Reads an inline table of strings.
+pub(crate) fn texts(
+    table: &TomlTable,
+    key: &'static str,
+    report: &mut Diagnostics,
+) -> Vec<(String, String)> {
+    let Some(inner) = table.table(key, "a table of names and values", report) else {
+        return Vec::new();
+    };
+    let mut texts = Vec::new();
+    for name in inner.table.keys() {
+        let name: &str = name.get_ref();
+        if name.is_empty() || name.contains(['=', '\0']) {
+            report.error(
+                inner.at(name),
+                format!("`{name}` is not a valid name"),
+                "use letters, digits and `_`",
+            );
+        }
+        texts.extend(text_of(&inner, name, report).map(|value| (name.to_owned(), value)));
+    }
+    texts.sort();
+    texts
+}
+
+/// Reports a path that is not absolute.
+pub(crate) fn full_path(path: Located<String>, report: &mut Diagnostics) -> std::path::PathBuf {
+    if !path.value.starts_with('/') {
+        let message = format!("`{}` is not an absolute path", path.value);
+        report.error(path.at, message, "start it with `/`");
+    }
+    path.value.into()
 }

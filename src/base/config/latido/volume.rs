@@ -8,7 +8,7 @@ use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
 /// The keys of a volume besides `volume`.
-pub(super) const KEYS: &[&str] =
+pub(crate) const KEYS: &[&str] =
     &["size", "device", "store", "name", "interface", "flush", "compare", "encrypt"];
 const NAME_MAX: usize = 32;
 const PATHS_MAX: usize = 16;
@@ -31,7 +31,7 @@ const SYSTEM_DIRS: [&str; 11] = [
 const MOUNT_KILL_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Reads a volume of `group`, which has `owners` possible owners. `others` were read before it.
-pub(super) fn read(
+pub(crate) fn read(
     table: &TomlTable,
     (group, owners): (&str, usize),
     others: &[VolumeConfig],
@@ -68,7 +68,7 @@ pub(super) fn read(
 }
 
 /// The mounts of a volume, with the timeouts and monitoring that were read for its `disk`.
-pub(super) fn mounts(volume: &VolumeConfig, disk: &RawResource) -> Vec<RawResource> {
+pub(crate) fn mounts(volume: &VolumeConfig, disk: &RawResource) -> Vec<RawResource> {
     let mount = |kind| RawResource {
         at: disk.at,
         written: String::new(),

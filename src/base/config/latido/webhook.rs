@@ -1,5 +1,4 @@
 //! `[[notify]]` with `webhook`, and the warnings about those parts of a URL that are not sent.
-use super::resource_kinds;
 use super::table::TomlTable;
 use super::web::enclosed;
 use crate::diagnostic::{Diagnostics, Located};
@@ -67,7 +66,7 @@ pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> Option<Webhoo
         report.error(template.at, format!("unknown template \"{}\"", template.value), fix);
     }
     let template = template.map_or_else(|| usual_template(&url).to_owned(), |it| it.value);
-    let headers = resource_kinds::texts(table, "headers", report);
+    let headers = super::table::texts(table, "headers", report);
     let secret = enclosed(table, "secret_file", report);
     let hook = Webhook { url, template, headers, secret, ca: enclosed(table, "ca", report) };
     check_placeholders(&hook, table, report);

@@ -13,8 +13,6 @@ use std::sync::LazyLock;
 const KNOWN_SCRIPTS: &str = "apache AudibleAlarm datadisk db2 Delay drbddisk drbdupper Filesystem \
     ICP ids IPaddr IPaddr2 IPsrcaddr IPv6addr ldirectord LinuxSCSI LVM LVSSyncDaemonSwap MailTo \
     portblock Raid1 SendArp ServeRAID WAS WinPopup Xinetd";
-/// The kinds of resources whose identity holds no secret.
-const PUBLIC_KINDS: [&str; 7] = ["service", "compose", "mount", "drbd", "route", "source", "ipvs"];
 /// The longest argument, in bytes, that is too short to be a secret.
 const SHORT_MAX: usize = 4;
 /// The longest segment of a URL's path that is shown, in bytes.
@@ -103,8 +101,9 @@ impl Redacted {
         static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
         let (kind, rest) = identity.split_once(' ').unwrap_or((identity, ""));
         let words = Vec::from_iter(rest.split(' '));
+        let is_public = crate::kinds::KINDS.iter().any(|it| it.key == kind && it.is_public);
         let shown = match kind {
-            _ if PUBLIC_KINDS.contains(&kind) || is_place(identity) || identity.is_empty() => {
+            _ if is_public || is_place(identity) || identity.is_empty() => {
                 return Redacted(identity.to_owned());
             }
             "script" => script_words(&words),

@@ -72,7 +72,7 @@ fn substitute(resource: &mut RawResource, part: IpvsPart, report: &mut Diagnosti
     let name = resource.written.split("::").next().unwrap_or_default();
     // Withdraw the warning that the script is missing.
     report.withdraw_warnings(resource.at.part(0, name.len()));
-    resource.replaces = Some(latido_config::check::resource_name(&resource.kind));
+    resource.replaces = Some(resource.kind.facts().name);
     resource.kind = ResourceSpec::Ipvs(part);
 }
 

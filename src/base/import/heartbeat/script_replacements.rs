@@ -2,7 +2,6 @@
 //!
 //! Those scripts are only wrappers that pass their positional arguments to an agent as parameters.
 //! The resource keeps the script's name, so that it matches on nodes that still run the script.
-use latido_config::check::resource_name;
 use latido_config::diagnostic::Diagnostics;
 use latido_config::raw::RawResource;
 use latido_config::{Mount, Ocf, ResourceSpec};
@@ -94,7 +93,7 @@ pub(super) fn replace(resource: &mut RawResource, scripts: &Scripts, report: &mu
             }
         }
     }
-    resource.replaces = Some(resource_name(&resource.kind));
+    resource.replaces = Some(resource.kind.facts().name);
     resource.kind = kind;
 }
 

@@ -95,6 +95,12 @@ impl std::error::Error for NetlinkError {
     }
 }
 
+impl From<NetlinkError> for Message {
+    fn from(error: NetlinkError) -> Self {
+        error.message
+    }
+}
+
 impl From<NetlinkError> for io::Error {
     fn from(error: NetlinkError) -> Self {
         io::Error::new(io::Error::from(error.errno).kind(), error)

@@ -6,7 +6,6 @@ use crate::state::{checks, companion_reports};
 use latido_api::checks::{CheckFinding, CompanionChecks};
 use latido_api::history::Journal;
 use latido_api::protocol::ControlReply;
-use latido_api::states::ResourceKind;
 use latido_api::tickle::TickleNews;
 use latido_api::{ChecksReport, ConditionReport, Quality, span_message};
 use latido_core::cluster_orders::ClusterOrder;
@@ -247,8 +246,7 @@ pub(super) fn conditions(
     for condition in &mut all {
         if condition.name == crate::sensors::own_network::CONDITION {
             let groups = facts.names.groups.iter().zip(&facts.resources);
-            let with_address =
-                groups.filter(|it| it.1.iter().any(|it| it.kind == ResourceKind::Address));
+            let with_address = groups.filter(|it| it.1.iter().any(|it| it.kind == "address"));
             condition.needed_by = with_address.map(|(name, _)| name.clone()).collect();
         }
         condition.required = facts.tracked_as(&condition.name).map(|it| it.is_required());

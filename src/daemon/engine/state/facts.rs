@@ -9,7 +9,7 @@ use super::{checks, own_links};
 use latido_api::Names;
 use latido_api::checks::PlacedCheck;
 use latido_api::report::{GateReport, Realtime, ResourceReport};
-use latido_api::states::{ResourceKind, StateWord};
+use latido_api::states::StateWord;
 use latido_config::lease::Silencer;
 use latido_config::{NodeConfig, ResourceSpec, rule_name};
 use latido_core::Rule;
@@ -292,17 +292,7 @@ fn times(config: &NodeConfig) -> latido_api::link_stats::CurrentTiming {
     }
 }
 
-/// A resource's kind for reports. `ResourceKind` is frozen, so newer kinds are plain strings.
-fn kind_of(spec: &ResourceSpec) -> StateWord<ResourceKind> {
-    StateWord::Known(match spec {
-        ResourceSpec::Address(_) => ResourceKind::Address,
-        ResourceSpec::Service { .. } => ResourceKind::Service,
-        ResourceSpec::Script { .. } => ResourceKind::Script,
-        ResourceSpec::Run(_) => ResourceKind::Program,
-        ResourceSpec::Ocf(_) => ResourceKind::Ocf,
-        ResourceSpec::Mount(_) => ResourceKind::Mount,
-        ResourceSpec::Route(_) => ResourceKind::Route,
-        ResourceSpec::Source(_) => ResourceKind::Source,
-        _ => return latido_resource::kinds::of(spec).map_or("", |kind| kind.word()).into(),
-    })
+/// A resource's kind for reports.
+fn kind_of(spec: &ResourceSpec) -> String {
+    if matches!(spec, ResourceSpec::Run(_)) { "program" } else { spec.facts().key }.to_owned()
 }

@@ -8,8 +8,7 @@ mod unit;
 
 use latido_config::{CheckKind, GroupConfig, Resource, ResourceSpec};
 use latido_driver::{EarlierResources, Inspection, Readiness};
-use latido_messages::{Message, msg};
-use latido_platform::netlink::NetlinkSocket;
+use latido_messages::Message;
 
 /// One reason why a resource would not start here.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,24 +52,18 @@ pub fn notify_obstacle(program: &latido_config::NotifyProgram) -> Option<Message
 }
 
 fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection) -> Readiness {
+    if let Some(actions) = resource.kind.facts().actions {
+        let is_due = how == Inspection::Files && !earlier.opaque;
+        return is_due.then(|| actions.obstacle()).flatten().map_or(Ok(()), Err);
+    }
     match (&resource.kind, how) {
         (ResourceSpec::Mount(mount), _) => storage::mount(mount, earlier, how),
         (ResourceSpec::Run(run), Inspection::Files) => programs::run(run, earlier),
-        (ResourceSpec::Route(route), Inspection::Files) => {
-            route.dev.as_deref().filter(|_| !earlier.opaque).map_or(Ok(()), interface)
-        }
         (ResourceSpec::Service { .. } | ResourceSpec::Script { .. } | ResourceSpec::Ocf(_), _) => {
             programs::script(&resource.kind, earlier, how)
         }
         // The core already knows if the interface of an address is missing.
         (kind, _) => crate::kinds::of(kind).map_or(Ok(()), |it| it.readiness(kind, earlier, how)),
-    }
-}
-
-fn interface(name: &str) -> Readiness {
-    match NetlinkSocket::open().map(|mut socket| socket.link(name)) {
-        Ok(Ok(None)) => Err(msg!(address_no_interface, name)),
-        _ => Ok(()),
     }
 }
 

@@ -5,7 +5,9 @@
 use super::local_machine::written;
 use crate::Finding;
 use latido_config::monitor::{AlertBy, MonitorBy};
-use latido_config::{CheckKind, DeviceKind, Medium, NodeConfig, NotifyMethod, ResourceSpec};
+use latido_config::{
+    CheckKind, DeviceKind, Footprint, Medium, NodeConfig, NotifyMethod, ResourceSpec,
+};
 use latido_platform::systemd;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -87,18 +89,14 @@ fn confined(config: &NodeConfig) -> Vec<Finding> {
         match &resource.kind {
             ResourceSpec::Service { script_dirs, .. }
                 if !script_dirs.iter().any(|dir| dir.join(&name).is_file()) => {}
-            ResourceSpec::Service { .. }
-            | ResourceSpec::Script { .. }
-            | ResourceSpec::Run(_)
-            | ResourceSpec::Compose(_)
-            | ResourceSpec::Ocf(_) => programs.push(name),
-            _ => {
+            kind if matches!(kind.facts().footprint, Footprint::Device | Footprint::FileSystem) => {
                 let message = format!(
                     "the hardening of latido.service breaks {key} {name}: the unit has private \
                      mounts and no access to disks"
                 );
                 found.push(Finding::warning(&name, message, REMOVE));
             }
+            _ => programs.push(name),
         }
     }
     for device in &config.fencing.devices {

@@ -25,19 +25,8 @@ pub enum DuplicateSearch<'a> {
 
 /// The configuration key and value that identify a service or script.
 pub(super) fn written(kind: &ResourceSpec) -> Option<(&'static str, String)> {
-    match kind {
-        ResourceSpec::Service { name, .. } => Some(("service", name.clone())),
-        ResourceSpec::Script { script, .. } => Some(("script", script.display().to_string())),
-        ResourceSpec::Compose(compose) => Some(("compose", compose.file.display().to_string())),
-        ResourceSpec::Run(run) => run.command.first().map(|program| ("run", program.clone())),
-        ResourceSpec::Ocf(ocf) => Some(("ocf", ocf.title())),
-        ResourceSpec::Mount(mount) => Some(("mount", mount.directory.display().to_string())),
-        ResourceSpec::Drbd(name) => Some(("drbd", name.clone())),
-        ResourceSpec::Address(_)
-        | ResourceSpec::Route(_)
-        | ResourceSpec::Source(_)
-        | ResourceSpec::Ipvs(_) => None,
-    }
+    let facts = kind.facts();
+    (facts.footprint != latido_config::Footprint::Network).then_some((facts.key, facts.value))
 }
 
 /// Problems that would make a takeover fail on this node, each located at its resource.

@@ -1,8 +1,8 @@
 //! Tests of mounts, routes and source addresses. Each runs in its own namespaces.
 use super::*;
 use crate::native::MountContext;
-use crate::{mount, route, source};
-use latido_config::{Mount, Route};
+use crate::{mount, source};
+use latido_config::{KindActions, Mount, Route};
 use latido_driver::{ActionDeadline, NativeState};
 use latido_platform::namespace::new_machine;
 use latido_testing::{TempDir, write_script};
@@ -365,33 +365,33 @@ fn a_route_is_there_while_its_group_is() {
         ("fd00:9::/64 via fd00:7::2 dev veth0", "fd00:9::9", Some("fd00:7::2")),
     ] {
         let it = to(text);
-        assert_eq!(route::status(&it), Ok(NativeState::Stopped), "{text}");
-        route::stop(&it).expect("not there is no error");
-        route::start(&it).expect("added");
-        route::start(&it).expect("twice is no error");
-        assert_eq!(route::status(&it), Ok(NativeState::Running), "{text}");
+        assert_eq!(it.is_running(), Ok(false), "{text}");
+        it.stop().expect("not there is no error");
+        it.start().expect("added");
+        it.start().expect("twice is no error");
+        assert_eq!(it.is_running(), Ok(true), "{text}");
         let route = lab.socket.route_to(ip(towards), None).expect("asked").expect("there");
         assert_eq!((route.index, route.gateway), (lab.veth, gateway.map(ip)), "{text}");
-        route::stop(&it).expect("removed");
-        assert_eq!(route::status(&it), Ok(NativeState::Stopped), "{text}");
+        it.stop().expect("removed");
+        assert_eq!(it.is_running(), Ok(false), "{text}");
         assert_eq!(lab.socket.route_to(ip(towards), None).expect("asked"), None, "{text}");
     }
     // A route in a separate table only affects traffic directed to that table.
     let it = to("10.8.0.0/24 via 192.168.7.2 table 1000");
-    route::start(&it).expect("added");
-    assert_eq!(route::status(&it), Ok(NativeState::Running));
+    it.start().expect("added");
+    assert_eq!(it.is_running(), Ok(true));
     assert_eq!(lab.socket.route_to(ip("10.8.0.9"), None).expect("asked"), None);
 
     // The machine's own route is left alone, as is a replacement added by another program.
     lab.socket.add_default_route(ip("192.168.7.254"), lab.veth).expect("added");
     let it = to("default via 192.168.7.3");
-    let why = route::start(&it).expect_err("there is one");
+    let why = it.start().expect_err("there is one");
     assert!(why.contains("via 192.168.7.254 dev veth0") && why.contains("metric"), "{why}");
-    assert_eq!(route::status(&it), Ok(NativeState::Stopped));
-    route::stop(&it).expect("not ours");
+    assert_eq!(it.is_running(), Ok(false));
+    it.stop().expect("not ours");
     let route = lab.socket.route_to(ip("9.9.9.9"), None).expect("asked").expect("there");
     assert_eq!(route.gateway, Some(ip("192.168.7.254")));
-    let why = route::start(&to("10.8.0.0/24 via 172.16.0.1")).expect_err("not on a network");
+    let why = to("10.8.0.0/24 via 172.16.0.1").start().expect_err("not on a network");
     assert!(why.contains("must be on a local network"), "{why}");
 }
 
