@@ -61,7 +61,7 @@ pub struct ProgramList {
     pub programs: Vec<String>,
 }
 
-/// Starts a launcher. Afterwards, [`process::spawn_as`] and [`process::spawn_connected`] go through
+/// Starts a launcher. Afterwards, [`process::spawn`] and [`process::spawn`] go through
 /// the launcher and ignore their [`Launch`]. The launcher and its programs end when this process
 /// exits.
 ///
@@ -78,8 +78,9 @@ pub fn start(list: &ProgramList) -> io::Result<()> {
     command.arg0("latido").arg("programs").envs(user.iter().flat_map(User::environment));
     // Do not pass the systemd unit's ambient capabilities on to these programs.
     let _ = rustix::thread::clear_ambient_capability_set();
-    let launch = Launch { user: user.as_ref(), outlives: true, ..Launch::default() };
-    process::spawn_connected(command, theirs, &launch)?;
+    let (orphaned, input) = (process::Orphaned::Outlives, Some(theirs));
+    let launch = Launch { user: user.as_ref(), orphaned, input, ..Launch::default() };
+    process::spawn(command, launch)?;
     set_socket_timeout(&ours, Timeout::Send, Some(TIMEOUT))?;
     for words in &list.commands {
         send(ours.as_fd(), EXACT, &encode(words.iter().map(OsStr::new)), &[])?;
@@ -197,7 +198,7 @@ fn run(command: Command, input: OwnedFd, call: BorrowedFd<'_>) -> Result<(), Err
     let reply = |tag, number: i32, fds: &[BorrowedFd<'_>]| {
         send(call, tag, number.to_string().as_bytes(), fds)
     };
-    let (mut child, output) = match process::spawn_connected(command, input, &Launch::default()) {
+    let (mut child, output) = match process::spawn(command, Launch::reading(input)) {
         Ok(started) => started,
         Err(error) => {
             return match error.raw_os_error() {

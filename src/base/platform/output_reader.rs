@@ -4,7 +4,7 @@
 //! die of SIGPIPE without a reader. So a small process keeps reading until all writers have exited,
 //! even after the engine and the supervisor end. It keeps the latest output in a file of bounded
 //! size.
-use crate::process::{Child, spawn_to_stay, wait_readable};
+use crate::process::{Child, Launch, spawn, wait_readable};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
@@ -37,7 +37,7 @@ impl OutputReader {
         // Use /proc/self/exe: a package upgrade may have replaced the file at our path.
         let mut command = Command::new("/proc/self/exe");
         command.arg("output").arg(dir.join(file_name(group, resource)));
-        let process = spawn_to_stay(command, pipe.try_clone()?, waits)?;
+        let (process, _) = spawn(command, Launch::staying(pipe.try_clone()?, waits))?;
         Ok(OutputReader { process, _turn: turn })
     }
 

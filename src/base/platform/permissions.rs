@@ -263,7 +263,7 @@ fn is_private_group(path: &Path, gid: u32) -> bool {
 mod tests {
     mod as_root {
         use crate::permissions::*;
-        use crate::process::{printed_by, spawn};
+        use crate::process::{Launch, printed_by, spawn};
         use latido_testing::{TempDir, write_script};
         use std::time::Duration;
 
@@ -300,7 +300,8 @@ mod tests {
                 let (path, fix) = (dir.join(program), fix.replace("{}", &dir.to_string_lossy()));
                 let why = reject_untrusted(&path).expect_err(commands).to_string();
                 assert!(why.ends_with(&fix), "{commands}: {why}");
-                let error = spawn(Command::new(&path)).err().expect("it is not started");
+                let error =
+                    spawn(Command::new(&path), Launch::default()).err().expect("it is not started");
                 assert!(error.to_string().ends_with(&fix), "{commands}: {error}");
                 assert!(Command::new("sh").args(["-c", &fix]).status().expect("sh").success());
                 assert_eq!(reject_untrusted(&path), Ok(()), "{commands}");
@@ -366,7 +367,7 @@ mod tests {
                 let printed = printed_by(command(words), Duration::from_secs(30));
                 assert_eq!(printed.as_deref(), Some("Linux\n"), "{words:?}");
             }
-            assert!(spawn(command(&["tool"])).is_err());
+            assert!(spawn(command(&["tool"]), Launch::default()).is_err());
         }
     }
 }

@@ -8,7 +8,6 @@ use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::fs::OFlags;
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, kill_process_group};
-use rustix::thread::CapabilitySet;
 use std::io;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::Path;
@@ -101,94 +100,66 @@ pub struct Child {
     end: Option<ChildExit>,
 }
 
-/// Starts a child in a new session, in `/`, with an empty standard input. Its standard output and
-/// error go to the returned non-blocking pipe. It inherits no descriptors, signal mask, real-time
-/// priority, memory locks or private variables. The child, but not its descendants, is killed when
-/// the calling thread exits (PR_SET_PDEATHSIG). Otherwise a dead daemon's start script could finish
-/// after the next daemon has stopped the resource.
-///
-/// # Errors
-/// The program is missing (`ENOENT`) or not executable (`EACCES`), or it would run as root and
-/// [`permissions::admit`] rejects it.
-pub fn spawn(command: Command) -> io::Result<(Child, OwnedFd)> {
-    spawn_with(command, Stdio::null(), None, &Launch::default())
+/// What becomes of a child when the thread that has started it exits.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Orphaned {
+    /// It is killed, though its descendants are not (PR_SET_PDEATHSIG). Otherwise a dead daemon's
+    /// start script could finish after the next daemon has stopped the resource.
+    #[default]
+    Killed,
+    /// It gets SIGTERM.
+    Terminated,
+    /// It runs on.
+    Outlives,
+    /// It runs on, and ignores SIGHUP, SIGINT and SIGTERM, which are used to stop daemons. It has
+    /// neither an environment nor a standard error.
+    Stays,
 }
 
 /// Options for starting a child.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct Launch<'a> {
     /// The process tree that the child and its descendants join.
     pub family: Option<&'a Family>,
     /// The user to run as; `None` keeps the current one.
     pub user: Option<&'a User>,
-    /// Keeps CAP_NET_RAW when changing the user.
-    pub raw_sockets: bool,
-    /// Keeps CAP_NET_ADMIN when changing the user.
-    pub routes: bool,
     /// The working directory; `None` for `/`.
     pub directory: Option<&'a Path>,
     /// Resource limits as (resource, value); see setrlimit(2).
     pub limits: &'a [(u32, u64)],
-    /// Lets the child outlive this process.
-    pub outlives: bool,
-    /// Sends SIGTERM instead of SIGKILL when this process exits.
-    pub asked: bool,
-    /// The child's standard error. If `None`, it shares the pipe of standard output.
+    /// What becomes of it without its parent.
+    pub orphaned: Orphaned,
+    /// Its standard input; `None` is empty.
+    pub input: Option<OwnedFd>,
+    /// Its standard output; `None` is the pipe that [`spawn`] returns.
+    pub output: Option<OwnedFd>,
+    /// Its standard error; `None` is that pipe too.
     pub errors: Option<BorrowedFd<'a>>,
 }
 
-/// Like [`spawn`], with options. A companion that has a [`launcher`] uses it instead.
-///
-/// # Errors
-/// As [`spawn`], or an option cannot be applied.
-pub fn spawn_as(command: Command, launch: &Launch<'_>) -> io::Result<(Child, OwnedFd)> {
-    match launcher::connection() {
-        Some(launcher) => launcher::launch(launcher, &command, &file_of(&[])?),
-        None => spawn_with(command, Stdio::null(), None, launch),
+impl Launch<'_> {
+    /// The default options, with this standard input.
+    pub fn reading(input: impl Into<OwnedFd>) -> Self {
+        Launch { input: Some(input.into()), ..Launch::default() }
+    }
+
+    /// The options of a child that [stays](Orphaned::Stays).
+    pub fn staying(input: OwnedFd, output: OwnedFd) -> Self {
+        Launch { orphaned: Orphaned::Stays, output: Some(output), ..Launch::reading(input) }
     }
 }
 
-/// Like [`spawn_as`], with `input` as the child's standard input.
+/// Starts a child in a new session, and returns it with a non-blocking pipe of its output. It
+/// inherits no descriptors, signal mask, real-time priority, memory locks or private variables.
+///
+/// In a companion that has a [`launcher`], that starts it, and applies only the option `input`.
 ///
 /// # Errors
-/// As [`spawn_as`].
-pub fn spawn_connected(
-    command: Command,
-    input: OwnedFd,
-    launch: &Launch<'_>,
-) -> io::Result<(Child, OwnedFd)> {
-    match launcher::connection() {
-        Some(launcher) => launcher::launch(launcher, &command, &input),
-        None => spawn_with(command, input.into(), None, launch),
-    }
-}
-
-/// Like [`spawn_as`], with `socket` as standard input and output, as under inetd(8). The returned
-/// pipe carries only standard error.
-///
-/// # Errors
-/// As [`spawn_as`].
-pub fn spawn_serving(
-    command: Command,
-    socket: OwnedFd,
-    launch: &Launch<'_>,
-) -> io::Result<(Child, OwnedFd)> {
-    let answers = socket.try_clone()?;
-    spawn_with(command, socket.into(), Some(answers.into()), launch)
-}
-
-/// Like [`spawn_as`], with the given standard input and output. Standard error goes to
-/// [`Launch::errors`].
-///
-/// # Errors
-/// As [`spawn_as`].
-pub fn spawn_between(
-    command: Command,
-    input: OwnedFd,
-    output: OwnedFd,
-    launch: &Launch<'_>,
-) -> io::Result<Child> {
-    spawn_with(command, input.into(), Some(output.into()), launch).map(|(child, _)| child)
+/// The program is missing (`ENOENT`) or not executable (`EACCES`), it would run as root and
+/// [`permissions::admit`] rejects it, or an option cannot be applied.
+pub fn spawn(command: Command, launch: Launch<'_>) -> io::Result<(Child, OwnedFd)> {
+    let Some(launcher) = launcher::connection() else { return spawn_here(command, launch) };
+    launcher::launch(launcher, &command, &launch.input.map_or_else(|| file_of(&[]), Ok)?)
 }
 
 /// An anonymous file that contains `bytes`. Unlike a pipe, it does not block if a child never reads
@@ -205,37 +176,8 @@ pub fn file_of(bytes: &[u8]) -> io::Result<OwnedFd> {
     Ok(file.into())
 }
 
-/// Like [`spawn`], with `bytes` on standard input. They must fit into a pipe, which holds at least
-/// 4096 bytes.
-///
-/// # Errors
-/// As [`spawn`], or `bytes` is too long.
-pub fn spawn_with_closed_input(command: Command, bytes: &[u8]) -> io::Result<(Child, OwnedFd)> {
-    spawn_with_input(command, bytes).map(|(child, output, _input)| (child, output))
-}
-
-/// Like [`spawn_with_closed_input`], and also returns the non-blocking end of standard input, for
-/// more bytes.
-///
-/// # Errors
-/// As [`spawn_with_closed_input`].
-pub fn spawn_with_input(command: Command, bytes: &[u8]) -> io::Result<(Child, OwnedFd, OwnedFd)> {
-    let (reader, writer) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
-    rustix::fs::fcntl_setfl(&writer, OFlags::NONBLOCK)?;
-    if rustix::io::write(&writer, bytes)? < bytes.len() {
-        return Err(io::ErrorKind::FileTooLarge.into());
-    }
-    let (child, output) = spawn_with(command, reader.into(), None, &Launch::default())?;
-    Ok((child, output, writer))
-}
-
 #[allow(unsafe_code)]
-fn spawn_with(
-    mut command: Command,
-    input_end: Stdio,
-    output_end: Option<Stdio>,
-    launch: &Launch<'_>,
-) -> io::Result<(Child, OwnedFd)> {
+fn spawn_here(mut command: Command, launch: Launch<'_>) -> io::Result<(Child, OwnedFd)> {
     let (output, input) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
     rustix::fs::fcntl_setfl(&output, OFlags::NONBLOCK)?;
     if let Some(user) = launch.user {
@@ -243,8 +185,12 @@ fn spawn_with(
         let _ = std::os::unix::fs::fchown(&output, Some(user.uid), None);
     }
     let errors = launch.errors.unwrap_or(input.as_fd()).try_clone_to_owned()?;
-    let output_end = output_end.unwrap_or_else(|| input.into());
-    command.stdin(input_end).stdout(output_end).stderr(errors);
+    command.stdin(launch.input.map_or_else(Stdio::null, Stdio::from));
+    command.stdout(launch.output.unwrap_or(input)).stderr(errors);
+    let stays = launch.orphaned == Orphaned::Stays;
+    if stays {
+        command.stderr(Stdio::null()).env_clear();
+    }
     command.current_dir(launch.directory.unwrap_or(Path::new("/")));
     if launch.user.is_none_or(|user| user.uid == 0) {
         permissions::admit(&mut command)?;
@@ -255,8 +201,11 @@ fn spawn_with(
     }
     let parent = rustix::process::getpid();
     let procs_file = launch.family.and_then(Family::procs_file);
-    let death_signal = if launch.asked { Signal::TERM } else { Signal::KILL };
-    let death_signal = (!launch.outlives).then_some(death_signal);
+    let death_signal = match launch.orphaned {
+        Orphaned::Killed => Some(Signal::KILL),
+        Orphaned::Terminated => Some(Signal::TERM),
+        Orphaned::Outlives | Orphaned::Stays => None,
+    };
     let end_with_parent = move || -> io::Result<()> {
         let Some(signal) = death_signal else { return Ok(()) };
         rustix::process::set_parent_process_death_signal(Some(signal))?;
@@ -265,14 +214,16 @@ fn spawn_with(
         if alive { Ok(()) } else { Err(rustix::io::Errno::SRCH.into()) }
     };
     let user = launch.user.cloned();
-    let mut rights = CapabilitySet::empty();
-    rights.set(CapabilitySet::NET_RAW, launch.raw_sockets);
-    rights.set(CapabilitySet::NET_ADMIN, launch.routes);
     let limits = launch.limits.to_vec();
     let mark = launch.family.and_then(Family::limit);
     let begin = move || {
         end_with_parent()?;
         reset_inherited_state()?;
+        for signal in [libc::SIGHUP, libc::SIGINT, libc::SIGTERM].into_iter().filter(|_| stays) {
+            // SAFETY: signal(2) is async-signal-safe, and SIG_IGN, which survives exec, runs no
+            // handler.
+            unsafe { libc::signal(signal, libc::SIG_IGN) };
+        }
         procs_file.iter().for_each(|procs_file| process_tree::join(procs_file));
         // If this fails, the process is found by its environment.
         let _ = mark.map(set_limit);
@@ -280,11 +231,7 @@ fn spawn_with(
         let Some(user) = &user else { return Ok(()) };
         // Change the user last, because the other steps may need privileges. It clears the
         // parent-death signal (prctl(2)), so set that again.
-        if rights.is_empty() {
-            user.switch_to()?
-        } else {
-            user.switch_to_keeping(rights)?
-        }
+        user.switch_to()?;
         end_with_parent()
     };
     // SAFETY: between fork and exec the closure makes only system calls.
@@ -303,39 +250,42 @@ fn set_limit((which, value): (u32, u64)) -> io::Result<()> {
     if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
-/// Spawns a child that outlives this process, with the given standard input and output. The child
-/// ignores SIGHUP, SIGINT and SIGTERM, which are used to stop daemons.
-///
-/// # Errors
-/// As [`spawn`].
-#[allow(unsafe_code)]
-pub fn spawn_to_stay(mut command: Command, input: OwnedFd, output: OwnedFd) -> io::Result<Child> {
-    const STOP_SIGNALS: [libc::c_int; 3] = [libc::SIGHUP, libc::SIGINT, libc::SIGTERM];
-    command.stdin(input).stdout(output).stderr(Stdio::null()).current_dir("/").env_clear();
-    permissions::admit(&mut command)?;
-    let stay = || {
-        reset_inherited_state()?;
-        // SAFETY: signal(2) is async-signal-safe, and SIG_IGN, which survives exec, runs no
-        // handler.
-        STOP_SIGNALS.iter().for_each(|signal| _ = unsafe { libc::signal(*signal, libc::SIG_IGN) });
-        Ok(())
-    };
-    // SAFETY: between fork and exec the closure makes only system calls.
-    unsafe { command.pre_exec(stay) };
-    Ok(Child::new(command.spawn()?))
+/// What a program has printed, and how it has ended.
+pub struct Printed {
+    /// Its exit status.
+    pub exit: ChildExit,
+    /// What has arrived through the pipe of [`spawn`].
+    pub bytes: Vec<u8>,
 }
 
-/// Runs a program and returns its output; `None` if it cannot start, fails, exceeds `limit` or
-/// prints more than 1 MiB. It blocks, so do not call it from the event loop.
-pub fn printed_by(command: Command, limit: Duration) -> Option<String> {
-    let (mut child, pipe) = spawn(command).ok()?;
-    let (deadline, mut output) = (Instant::now() + limit, CapturedOutput::head(pipe, PRINTED_MAX));
+/// Runs a program to its end, never through a launcher. It blocks, so do not call it from the event
+/// loop.
+///
+/// # Errors
+/// As [`spawn`]; `TimedOut` after `limit`, and `FileTooLarge` after more than `largest` bytes. The
+/// program is then killed.
+pub fn output(
+    command: Command,
+    launch: Launch<'_>,
+    limit: Duration,
+    largest: usize,
+) -> io::Result<Printed> {
+    let (mut child, pipe) = spawn_here(command, launch)?;
+    let (deadline, mut output) = (Instant::now() + limit, CapturedOutput::head(pipe, largest));
     let check = |output: &CapturedOutput, now| Ok(if output.is_flooded() { now } else { deadline });
-    let Ok::<_, ()>(Some(exit)) = child.supervise(&mut output, None, check) else {
-        child.kill(Duration::ZERO);
-        return None;
+    let why = match child.supervise(&mut output, None, check) {
+        _ if output.is_flooded() => io::ErrorKind::FileTooLarge,
+        Ok(Some(exit)) => return Ok(Printed { exit, bytes: output.into_bytes() }),
+        Ok(None) | Err(()) => io::ErrorKind::TimedOut,
     };
-    (exit == ChildExit::Exited(0) && !output.is_flooded()).then(|| output.text())
+    child.kill(Duration::ZERO);
+    Err(why.into())
+}
+
+/// The text that a program prints, up to 1 MiB; `None` if it or [`output`] fails.
+pub fn printed_by(command: Command, limit: Duration) -> Option<String> {
+    let Printed { exit, bytes } = output(command, Launch::default(), limit, PRINTED_MAX).ok()?;
+    (exit == ChildExit::Exited(0)).then(|| String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Runs in the child before exec, so it may only make system calls.
@@ -395,11 +345,6 @@ impl Child {
         self.pid.as_raw_nonzero().get()
     }
 
-    /// Its PID.
-    pub fn id(&self) -> i32 {
-        self.pid.as_raw_nonzero().get()
-    }
-
     /// A descriptor that becomes readable when the child exits, or `None` on kernels before 5.3.
     pub fn fd(&self) -> Option<BorrowedFd<'_>> {
         self.pidfd.as_ref().map(AsFd::as_fd)
@@ -422,13 +367,6 @@ impl Child {
             };
         }
         self.end
-    }
-
-    /// Waits until the child exits, `output` or `wake` is readable, or `limit` elapses.
-    pub fn wait_for_news(&self, output: Option<BorrowedFd<'_>>, wake: &Wake, limit: Duration) {
-        let limit = if self.pidfd.is_none() { limit.min(TICK) } else { limit };
-        let fds = [Some(wake.as_fd()), self.fd(), output];
-        wait_readable(&fds, Some(limit));
     }
 
     /// Sends SIGTERM to its process group and session, and SIGKILL after `grace`. Reaps the child,
@@ -504,12 +442,11 @@ mod tests {
     }
 
     fn output_of_command(command: Command) -> String {
-        let (mut child, pipe) = spawn(command).expect("a shell");
-        let wake = Wake::new().expect("an eventfd");
+        let (mut child, pipe) = spawn(command, Launch::default()).expect("a shell");
         let start = Instant::now();
         while child.ended().is_none() {
             assert!(start.elapsed() < Duration::from_secs(5), "it hangs");
-            child.wait_for_news(None, &wake, Duration::from_secs(1));
+            wait_readable(&[child.fd()], Some(TICK));
         }
         assert_eq!(child.ended(), Some(ChildExit::Exited(0)));
         let mut text = String::new();
@@ -558,13 +495,13 @@ mod tests {
     fn death_by_signal_is_distinguished_from_an_exit() {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", "kill -9 $$"]);
-        let (mut child, _pipe) = spawn(command).expect("a shell");
-        let wake = Wake::new().expect("an eventfd");
+        let (mut child, _pipe) = spawn(command, Launch::default()).expect("a shell");
         while child.ended().is_none() {
-            child.wait_for_news(None, &wake, Duration::from_secs(1));
+            wait_readable(&[child.fd()], Some(TICK));
         }
         assert_eq!(child.ended(), Some(ChildExit::Signalled(9)));
-        let missing = spawn(Command::new("/no/such/program")).err().expect("refused");
+        let missing =
+            spawn(Command::new("/no/such/program"), Launch::default()).err().expect("refused");
         assert_eq!(missing.kind(), io::ErrorKind::NotFound);
     }
 

@@ -315,7 +315,7 @@ fn marked(mark: &str, first: i32) -> Vec<i32> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::process::{Launch, spawn_as};
+    use crate::process::{Launch, spawn};
     use latido_testing::wait_until;
     use std::process::Command;
 
@@ -325,7 +325,7 @@ mod tests {
         let daemons = "env -i setsid sh -c 'trap \"\" TERM; sleep 60 & sleep 61' &";
         command.args(["-c", daemons]);
         let launch = Launch { family: Some(family), ..Launch::default() };
-        let (mut child, _pipe) = spawn_as(command, &launch).expect("a shell");
+        let (mut child, _pipe) = spawn(command, launch).expect("a shell");
         wait_until("the shell ends", || child.ended().is_some());
     }
 

@@ -154,14 +154,14 @@ impl ChildOutput for CapturedOutput {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::process::{Wake, spawn};
+    use crate::process::{Launch, Wake, spawn};
 
     const LONG: Duration = Duration::from_secs(30);
 
     fn shell(script: &str) -> (Child, OwnedFd) {
         let mut command = std::process::Command::new("/bin/sh");
         command.args(["-c", script]);
-        spawn(command).expect("a shell")
+        spawn(command, Launch::default()).expect("a shell")
     }
 
     #[test]

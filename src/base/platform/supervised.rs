@@ -18,6 +18,8 @@ pub struct RespawnPolicy {
     pub first_step: u32,
     /// A run of this length resets the back-off to step 0.
     pub stable_after: Duration,
+    /// A child that prints nothing for this long is killed.
+    pub silence: Option<Duration>,
 }
 
 /// The process, if it is running, and its back-off.
@@ -32,14 +34,26 @@ struct ActiveRun {
     child: Child,
     output: ScriptOutput,
     started: Instant,
+    last_output: Instant,
 }
 
 /// A run that has ended.
 pub struct FinishedRun {
+    /// `None` if it was killed.
+    pub exit: Option<ChildExit>,
     /// How long it has lasted.
     pub uptime: Duration,
     /// The last line of its output, or empty.
     pub last_line: String,
+}
+
+/// What [`SupervisedChild::poll`] has found.
+#[derive(Default)]
+pub struct ChildNews {
+    /// It has printed something.
+    pub has_output: bool,
+    /// It has exited, or was silent for too long.
+    pub ended: Option<FinishedRun>,
 }
 
 impl FinishedRun {
@@ -88,7 +102,8 @@ impl SupervisedChild {
 
     /// Takes over a process that has just been spawned.
     pub fn started(&mut self, child: Child, output: ScriptOutput) {
-        self.run = Some(ActiveRun { child, output, started: Instant::now() });
+        let now = Instant::now();
+        self.run = Some(ActiveRun { child, output, started: now, last_output: now });
     }
 
     /// Readable after an exit. `None` also on kernels before 5.3.
@@ -101,11 +116,27 @@ impl SupervisedChild {
         self.run.as_ref()?.output.fd()
     }
 
-    /// Logs its output. Returns whether there was any.
-    pub fn read_output(&mut self) -> bool {
+    /// When it must be started, or would have been silent for too long.
+    pub fn deadline(&self) -> Option<Instant> {
+        self.start_at().or_else(|| Some(self.run.as_ref()?.last_output + self.policy.silence?))
+    }
+
+    /// Logs its output, and ends the run if the process has exited or is silent.
+    pub fn poll(&mut self) -> ChildNews {
         let waiting = self.output_fd().and_then(|pipe| rustix::io::ioctl_fionread(pipe).ok());
-        self.run.iter_mut().for_each(|run| run.output.read());
-        waiting.is_some_and(|bytes| bytes > 0)
+        let has_output = waiting.is_some_and(|bytes| bytes > 0);
+        let Some(run) = &mut self.run else { return ChildNews::default() };
+        run.output.read();
+        if has_output {
+            run.last_output = Instant::now();
+        }
+        let is_silent = self.policy.silence.is_some_and(|limit| run.last_output.elapsed() >= limit);
+        let ended = match run.child.ended() {
+            Some(exit) => self.finish(Some(exit)),
+            None if is_silent => self.kill(),
+            None => None,
+        };
+        ChildNews { has_output, ended }
     }
 
     /// The last record in its output, if that is read [with records](ScriptOutput::with_records).
@@ -113,22 +144,17 @@ impl SupervisedChild {
         self.run.as_ref().map_or(&[], |run| run.output.record())
     }
 
-    /// Ends the run if the process has exited.
-    pub fn reap(&mut self) -> Option<(ChildExit, FinishedRun)> {
-        Some((self.run.as_mut()?.child.ended()?, self.finish()?))
-    }
-
     /// Kills the process with its descendants, if it is running.
     pub fn kill(&mut self) -> Option<FinishedRun> {
         self.run.as_mut()?.child.kill(Duration::ZERO);
-        self.finish()
+        self.finish(None)
     }
 
-    fn finish(&mut self) -> Option<FinishedRun> {
+    fn finish(&mut self, exit: Option<ChildExit>) -> Option<FinishedRun> {
         let ActiveRun { mut output, started, .. } = self.run.take()?;
         output.read();
         output.finish();
-        Some(FinishedRun { uptime: started.elapsed(), last_line: output.last().to_owned() })
+        Some(FinishedRun { exit, uptime: started.elapsed(), last_line: output.last().to_owned() })
     }
 
     /// Resets the back-off if a run was long enough, and returns whether it was.
@@ -166,26 +192,32 @@ mod tests {
     #[test]
     fn a_child_is_reaped_or_killed_and_its_last_line_is_kept() {
         const MINUTE: Duration = Duration::from_secs(60);
-        let policy =
-            RespawnPolicy { pause: |step| MINUTE * step, first_step: 1, stable_after: MINUTE };
+        let policy = RespawnPolicy {
+            pause: |step| MINUTE * step,
+            first_step: 1,
+            stable_after: MINUTE,
+            silence: None,
+        };
         let start = |script| {
             let (mut command, mut supervised) =
                 (Command::new("/bin/sh"), SupervisedChild::new(policy));
             command.args(["-c", script]);
             assert!(supervised.is_due());
-            let (child, pipe) = crate::process::spawn(command).expect("a shell");
+            let (child, pipe) =
+                crate::process::spawn(command, Default::default()).expect("a shell");
             supervised
                 .started(child, ScriptOutput::new(pipe, "test", String::new(), log::Level::Debug));
             supervised
         };
         let mut child = start("echo first; printf broken; exit 3");
-        let (exit, run) = latido_testing::wait_for(MINUTE, "its exit", || child.reap());
-        assert_eq!((exit, run.last_line.as_str()), (ChildExit::Exited(3), "broken"));
+        let run = latido_testing::wait_for(MINUTE, "its exit", || child.poll().ended);
+        assert_eq!((run.exit, run.last_line.as_str()), (Some(ChildExit::Exited(3)), "broken"));
         assert_eq!([child.back_off(), child.back_off()], [MINUTE, 2 * MINUTE]);
         assert!(!child.is_due() && !child.is_running());
 
         let mut child = start("exec sleep 60");
-        assert!(child.reap().is_none() && !child.is_due());
-        assert!(child.kill().is_some() && !child.is_running());
+        assert!(child.poll().ended.is_none() && !child.is_due());
+        child.policy.silence = Some(Duration::ZERO);
+        assert!(child.poll().ended.is_some_and(|run| run.exit.is_none()) && !child.is_running());
     }
 }

@@ -2,10 +2,6 @@
 use super::process::printed_by;
 use super::user_program;
 use latido_messages::{Message, msg};
-use rustix::thread::{
-    CapabilitySet, CapabilitySets, configure_capability_in_ambient_set, set_capabilities,
-    set_keep_capabilities,
-};
 use std::ffi::CString;
 use std::io;
 use std::process::Command;
@@ -150,21 +146,6 @@ impl User {
             let thread = thread.spawn_scoped(scope, || self.switch_to().and_then(|()| work()))?;
             thread.join().unwrap_or_else(|_| Err(io::ErrorKind::Other.into()))
         })
-    }
-
-    /// Like [`User::switch_to`], but keeps `rights` as ambient capabilities where permitted.
-    ///
-    /// # Errors
-    /// The process is not permitted to switch to this user.
-    pub(super) fn switch_to_keeping(&self, rights: CapabilitySet) -> io::Result<()> {
-        let _ = set_keep_capabilities(true);
-        self.switch_to()?;
-        let sets = CapabilitySets { effective: rights, permitted: rights, inheritable: rights };
-        let _ = set_capabilities(None, sets);
-        for right in rights.iter() {
-            let _ = configure_capability_in_ambient_set(right, true);
-        }
-        Ok(())
     }
 
     /// Permanently switches all threads to this user.

@@ -4,7 +4,7 @@ use crate::outcome::{CheckError, CheckLimit, CheckResult, bad, excerpt, not_run}
 use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::permissions::reject_untrusted_command;
-use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
+use latido_platform::process::{Child, ChildExit, Launch, spawn};
 use latido_platform::user::User;
 use latido_platform::user_program;
 use rustix::fd::{AsFd, OwnedFd};
@@ -32,7 +32,7 @@ impl CheckProcess {
         if let Some(user) = user {
             command.envs(user.environment());
         }
-        let (child, pipe) = spawn_as(command, &Launch { user, ..Launch::default() })?;
+        let (child, pipe) = spawn(command, Launch { user, ..Launch::default() })?;
         Ok(CheckProcess { child, pipe, limit })
     }
 

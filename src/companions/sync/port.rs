@@ -8,7 +8,7 @@ use latido_api::{Client, SyncSettings};
 use latido_config::SYNC_PORT;
 use latido_messages::{Message, msg};
 use latido_platform::connection_limit::{ConnLimiter, ConnPermit, network};
-use latido_platform::process::{Launch, spawn_serving, wait_readable};
+use latido_platform::process::{Launch, spawn, wait_readable};
 use latido_platform::signal::uninterrupted;
 use latido_platform::thread::{self, lock};
 use rustix::fs::OFlags;
@@ -174,7 +174,9 @@ impl SyncPort {
         let _ = set_tcp_user_timeout(&stream, GONE.as_millis() as u32);
         let mut command = Command::new(sshd);
         command.args(["-i", "-e", "-f"]).arg(settings.place.join("sshd_config"));
-        let spawned = spawn_serving(command, stream.into(), &Launch::default());
+        let Ok(input) = stream.try_clone() else { return };
+        let spawned =
+            spawn(command, Launch { output: Some(stream.into()), ..Launch::reading(input) });
         let Ok((mut child, pipe)) = spawned else { return };
         let _ = rustix::fs::fcntl_setfl(&pipe, OFlags::empty());
         self.listen_to(File::from(pipe), pass);

@@ -1,6 +1,6 @@
 //! Execution of a program whose output is read line by line, until it ends or is cancelled.
 use super::protocol::LINE_MAX;
-use latido_platform::process::{ChildExit, Launch, Wake, spawn_as, spawn_connected, wait_readable};
+use latido_platform::process::{ChildExit, Launch, Wake, spawn, wait_readable};
 use latido_platform::runner::ChildOutput;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::io;
@@ -73,11 +73,8 @@ pub(super) fn read_lines(
 ) -> io::Result<OutputEnd> {
     let (errors, end) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
     rustix::fs::fcntl_setfl(&errors, rustix::fs::OFlags::NONBLOCK)?;
-    let launch = Launch { errors: Some(end.as_fd()), ..Launch::default() };
-    let (mut child, output) = match input {
-        Some(input) => spawn_connected(command, input, &launch)?,
-        None => spawn_as(command, &launch)?,
-    };
+    let launch = Launch { input, errors: Some(end.as_fd()), ..Launch::default() };
+    let (mut child, output) = spawn(command, launch)?;
     drop(end);
     let (output, errors) = (Pipe::new(output), Pipe::new(errors));
     let (heard, last) = (Instant::now(), PipeRead::Nothing);

@@ -9,7 +9,7 @@ use super::worker::{ScriptAbort, Worker};
 use latido_config::Resource;
 use latido_messages::{Message, msg};
 use latido_platform::output_reader::OutputReader;
-use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
+use latido_platform::process::{Child, ChildExit, Launch, spawn};
 use latido_platform::process_tree::WatchedProcess;
 use latido_platform::systemd_jobs::{QUEUED_START, end_waits};
 use log::{Level, debug, info};
@@ -455,7 +455,7 @@ impl Worker {
         }
         // Tell agents that this status is a recurring monitor, not an initial probe.
         let watched = index.filter(|_| action == "status");
-        spawn_as(self.with_agent_env(command, program, watched, limit), &launch)
+        spawn(self.with_agent_env(command, program, watched, limit), launch)
     }
 
     /// Starts a process that keeps reading `pipe` after the engine stops reading it. Without a

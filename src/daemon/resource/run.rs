@@ -5,7 +5,7 @@ use latido_config::{Resource, RunSpec};
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::output_reader::OutputReader;
-use latido_platform::process::{Child, ChildExit, Launch, spawn_as, wait_readable};
+use latido_platform::process::{Child, ChildExit, Launch, Orphaned, spawn, wait_readable};
 use latido_platform::user::User;
 use latido_platform::{permissions, user_program};
 use log::{Level, info};
@@ -47,7 +47,7 @@ impl Worker {
             return Ok(());
         }
         let (mut child, pipe) = self.spawn_program(index, run)?;
-        self.watched[index].family.begins_with(child.id());
+        self.watched[index].family.begins_with(child.pid());
         // The reader continues after this process exits.
         let reader = self.reader(label, &pipe);
         let mut output = ScriptOutput::new(pipe, "resource", label.to_owned(), Level::Info);
@@ -104,15 +104,12 @@ impl Worker {
         let launch = Launch {
             family: Some(family),
             user: user.as_ref(),
-            raw_sockets: false,
-            routes: false,
             directory: run.directory.as_deref(),
             limits: &limits,
-            outlives: true,
-            asked: false,
-            errors: None,
+            orphaned: Orphaned::Outlives,
+            ..Launch::default()
         };
-        spawn_as(command, &launch).map_err(|error| msg!(run_not_started, program, error))
+        spawn(command, launch).map_err(|error| msg!(run_not_started, program, error))
     }
 
     /// Sends SIGTERM, then SIGKILL after the timeout.

@@ -5,7 +5,7 @@ use super::socket::answer;
 use latido_api::witness::{PING, STATUS, STOPPING, SeatOrders, SeatReport, SeatUpdate};
 use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{Launch, spawn_connected, wait_readable};
+use latido_platform::process::{Launch, spawn, wait_readable};
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_platform::thread::{self, lock};
 use log::{info, warn};
@@ -20,6 +20,8 @@ const RESTART: RespawnPolicy = RespawnPolicy {
     pause: |step| Backoff::millis(1_000, 30_000).nth(step),
     first_step: 1,
     stable_after: SILENT,
+    // Its requests count, not its output.
+    silence: None,
 };
 
 /// Starts a thread for each companion that the configuration needs.
@@ -120,7 +122,7 @@ fn supervise(
     let mut run = || -> io::Result<String> {
         let (ours, theirs) = UnixStream::pair()?;
         let command = own_command(&format!("witness {name}"));
-        let (process, pipe) = spawn_connected(command, theirs.into(), &Launch::default())?;
+        let (process, pipe) = spawn(command, Launch::reading(theirs))?;
         child.started(process, ScriptOutput::new(pipe, name, name.to_owned(), log::Level::Debug));
         while answer(&ours, SILENT, reply).is_ok() {}
         // Wait for the companion's error, which it prints after closing the connection.

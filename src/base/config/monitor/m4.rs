@@ -1,14 +1,14 @@
 //! Expansion of a `mon.m4` by m4(1). A macro may loop, so m4's run time, memory and output are
 //! limited.
-use latido_platform::process::{ChildExit, Launch, file_of, spawn_as};
-use latido_platform::runner::{CapturedOutput, ChildOutput};
+use latido_platform::process::{ChildExit, Launch, Printed, file_of, output};
 use rustix::process::Resource;
 use std::fs::File;
+use std::io::ErrorKind;
 use std::os::fd::AsFd;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 const PATIENCE: Duration = Duration::from_secs(10);
 const MEMORY: u64 = 256 << 20;
@@ -29,20 +29,18 @@ pub(super) fn expand(path: &Path, largest: u64) -> Result<Vec<u8>, String> {
     };
     let mut command = Command::new("m4");
     command.arg("--").arg(path);
-    let (mut m4, pipe) = spawn_as(command, &launch).map_err(cannot_run)?;
-    let mut made = CapturedOutput::head(pipe, usize::try_from(largest).unwrap_or(usize::MAX));
-    let deadline = Instant::now() + PATIENCE;
-    let check = |made: &CapturedOutput, now| Ok(if made.is_flooded() { now } else { deadline });
-    let limit = match m4.supervise(&mut made, None, check) {
-        _ if made.is_flooded() => format!("output exceeds {} MiB", largest >> 20),
-        Ok(None) | Err(()) => format!("timed out after {} s", PATIENCE.as_secs()),
-        Ok(Some(ChildExit::Exited(0))) => return Ok(made.into_bytes()),
-        Ok(Some(_)) => {
+    let limit = match output(command, launch, PATIENCE, largest.try_into().unwrap_or(usize::MAX)) {
+        Ok(Printed { exit: ChildExit::Exited(0), bytes }) => return Ok(bytes),
+        Ok(_) => {
             let mut said = [0; COMPLAINTS];
             let length = errors.read_at(&mut said, 0).unwrap_or(0);
             return Err(format!("m4 failed: {}", String::from_utf8_lossy(&said[..length]).trim()));
         }
+        Err(error) => match error.kind() {
+            ErrorKind::FileTooLarge => format!("output exceeds {} MiB", largest >> 20),
+            ErrorKind::TimedOut => format!("timed out after {} s", PATIENCE.as_secs()),
+            _ => return Err(cannot_run(error)),
+        },
     };
-    m4.kill(Duration::ZERO);
     Err(format!("m4 {limit}: does a macro call itself?"))
 }

@@ -16,7 +16,7 @@ use latido_config::monitor::{Auth, MonPlan, MonitorBy, complete_plan};
 use latido_config::{Diagnostic, plan_of};
 use latido_messages::Message;
 use latido_messages::msg;
-use latido_platform::process::{ChildExit, Launch, spawn_between, wait_readable};
+use latido_platform::process::{self, ChildExit, Launch, wait_readable};
 use latido_platform::thread::lock;
 use serde::{Deserialize, Serialize};
 use std::io::{BufRead, BufReader, Read, Write};
@@ -126,8 +126,9 @@ fn run_with_watcher(
     // The type of the `RLIMIT_*` constants differs between C libraries.
     #[allow(clippy::unnecessary_cast)]
     let limits = [(libc::RLIMIT_DATA as u32, WATCHER_BYTES)];
-    let launch = Launch { limits: &limits, errors: Some(log.as_fd()), ..Launch::default() };
-    let mut watcher = spawn_between(command, engine.into(), theirs.into(), &launch)?;
+    let (errors, output) = (Some(log.as_fd()), Some(theirs.into()));
+    let launch = Launch { limits: &limits, output, errors, ..Launch::reading(engine) };
+    let (mut watcher, _) = process::spawn(command, launch)?;
     let answers = Mutex::new(ours.try_clone()?);
     serve(&Arc::new(Executor { settings, plan: Mutex::default(), answers }), ours);
     wait_readable(&[watcher.fd()], Some(Duration::from_secs(1)));

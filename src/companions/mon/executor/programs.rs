@@ -7,7 +7,7 @@ use latido_config::monitor::{MonPlan, Service, Watch};
 use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::permissions::reject_untrusted;
-use latido_platform::process::{ChildExit, Launch, file_of, spawn_connected};
+use latido_platform::process::{ChildExit, Launch, file_of, spawn};
 use latido_platform::runner::CapturedOutput;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
@@ -83,9 +83,9 @@ impl<'a> ServiceCall<'a> {
             reject_untrusted(Path::new(&program)).map_err(named)?;
         }
         command.envs(user.iter().flat_map(User::environment));
-        let launch = Launch { user: user.as_ref(), ..Launch::default() };
-        let started =
-            file_of(input.as_bytes()).and_then(|it| spawn_connected(command, it, &launch));
+        let start =
+            |input| spawn(command, Launch { user: user.as_ref(), ..Launch::reading(input) });
+        let started = file_of(input.as_bytes()).and_then(start);
         let (mut child, pipe) = started.map_err(|error| match &user {
             Some(user) => msg!(answer_cannot_run_as, program, user = user.name, error),
             None => msg!(answer_cannot_run, program, error),

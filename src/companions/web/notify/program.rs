@@ -65,8 +65,7 @@ fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {
     let refused = |error: std::io::Error| HttpError::Refused(msg!(exec_cannot_run, name, error));
     let input =
         process::file_of(input).map_err(|error| HttpError::Later(error.to_string().into()))?;
-    let (mut child, pipe) =
-        process::spawn_connected(command, input, &Launch::default()).map_err(refused)?;
+    let (mut child, pipe) = process::spawn(command, Launch::reading(input)).map_err(refused)?;
     // Keep the end of the output, whose last line says why the program failed.
     let mut output = CapturedOutput::tail(pipe, 1024);
     let exit = child.run_until(Instant::now() + TIMEOUT, Duration::ZERO, &mut output);

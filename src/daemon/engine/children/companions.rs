@@ -17,7 +17,7 @@ use latido_driver::state::Defects;
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{Child, ChildExit, Launch, spawn_connected};
+use latido_platform::process::{Child, ChildExit, Launch, Orphaned, spawn};
 use latido_platform::role::CompanionRole;
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_platform::threads;
@@ -31,8 +31,12 @@ use std::time::{Duration, Instant};
 /// A companion sends a keepalive every second; after this much silence it counts as hung.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 const PAUSES: Backoff = Backoff::millis(1_000, 60_000);
-const RESTART: RespawnPolicy =
-    RespawnPolicy { pause: |step| PAUSES.nth(step), first_step: 0, stable_after: SETTLED };
+const RESTART: RespawnPolicy = RespawnPolicy {
+    pause: |step| PAUSES.nth(step),
+    first_step: 0,
+    stable_after: SETTLED,
+    silence: Some(KEEPALIVE_TIMEOUT),
+};
 /// Memory limit of the web companion, in bytes. Bounds the memory that untrusted clients can make
 /// it use.
 const WEB_BYTES: u64 = 96 << 20;
@@ -62,9 +66,9 @@ struct CompanionSpec {
     missing: fn() -> Message,
     /// The log level of the companion's output.
     level: Level,
-    /// For `limits` and `outlives`, see [`Launch`].
+    /// For `limits` and `orphaned`, see [`Launch`].
     limits: &'static [(u32, u64)],
-    outlives: bool,
+    orphaned: Orphaned,
     /// The requests allowed on its control socket connection.
     requests: &'static [Order],
 }
@@ -75,7 +79,7 @@ const CHECKS: CompanionSpec = CompanionSpec {
     missing: || msg!(companion_no_checks),
     level: Level::Warn,
     limits: &[],
-    outlives: false,
+    orphaned: Orphaned::Killed,
     requests: &[
         Order::Status,
         Order::Checks,
@@ -94,7 +98,7 @@ const WEB: CompanionSpec = CompanionSpec {
     level: Level::Warn,
     // Disable core dumps, because the companion's memory holds secrets.
     limits: &[(DATA, WEB_BYTES), (CORE, 0)],
-    outlives: false,
+    orphaned: Orphaned::Killed,
     // The actions that the status page offers to logged-in users.
     requests: {
         use Order::*;
@@ -121,7 +125,7 @@ const SYNC: CompanionSpec = CompanionSpec {
     // This companion prints only routine messages. Problems appear in the status.
     level: Level::Info,
     limits: &[(CORE, 0)],
-    outlives: false,
+    orphaned: Orphaned::Killed,
     requests: &[Order::Status, Order::Events, Order::Note, Order::Sync, Order::Report],
 };
 const UPLINK: CompanionSpec = CompanionSpec {
@@ -130,7 +134,7 @@ const UPLINK: CompanionSpec = CompanionSpec {
     missing: || msg!(companion_no_uplink),
     level: Level::Info,
     limits: &[],
-    outlives: false,
+    orphaned: Orphaned::Killed,
     requests: &[Order::Status, Order::Events, Order::Note, Order::Uplink, Order::Report],
 };
 const MONITOR: CompanionSpec = CompanionSpec {
@@ -140,7 +144,7 @@ const MONITOR: CompanionSpec = CompanionSpec {
     level: Level::Warn,
     limits: &[(CORE, 0)],
     // The monitor exits by itself when its connection closes, once running alerts have finished.
-    outlives: true,
+    orphaned: Orphaned::Outlives,
     requests: &[
         Order::Status,
         Order::Note,
@@ -156,7 +160,7 @@ const TICKLE: CompanionSpec = CompanionSpec {
     missing: || msg!(companion_no_tickle),
     level: Level::Info,
     limits: &[(CORE, 0)],
-    outlives: false,
+    orphaned: Orphaned::Killed,
     requests: &[Order::Status, Order::Tickle, Order::TickleNews, Order::Warn],
 };
 const SPECS: [&CompanionSpec; 6] = [&CHECKS, &WEB, &SYNC, &UPLINK, &MONITOR, &TICKLE];
@@ -235,7 +239,8 @@ impl Sensor for CompanionSet {
                 .iter()
                 .for_each(|defect| defects.remove(defect));
         }
-        companions.iter().map(Companion::due).min()
+        let next = companions.iter().filter_map(|it| it.child.deadline()).min()?;
+        Some(next.saturating_duration_since(Instant::now()))
     }
 }
 
@@ -256,8 +261,6 @@ struct Companion {
     /// The directory that the companion may write to.
     state_dir: Option<PathBuf>,
     child: SupervisedChild,
-    /// Time of its last keepalive, or of its start.
-    last_keepalive: Instant,
     /// The number of exits with code 0 since the companion last ran for at least [`SETTLED`].
     clean_exits: u32,
     /// When the control socket became unreachable.
@@ -273,7 +276,6 @@ impl Companion {
             user,
             state_dir,
             child: SupervisedChild::new(RESTART),
-            last_keepalive: Instant::now(),
             clean_exits: 0,
             unreachable_since: None,
             defect: None,
@@ -288,29 +290,23 @@ impl Companion {
         if self.child.is_due() {
             return self.start(runtime, routing);
         }
-        if self.child.read_output() {
-            (self.last_keepalive, self.defect) = (Instant::now(), None);
+        let news = self.child.poll();
+        self.defect.take_if(|_| news.has_output);
+        let (Some(run), command) = (news.ended, self.spec.command) else { return };
+        if run.exit.is_some() && self.is(&UPLINK) && routing.ended() {
+            return self.child.start_in(PAUSES.longest);
         }
-        let command = self.spec.command;
-        if let Some((exit, run)) = self.child.reap() {
-            if self.is(&UPLINK) && routing.ended() {
-                return self.child.start_in(PAUSES.longest);
+        let failure = match run.exit {
+            Some(ChildExit::Exited(0)) => None,
+            Some(ChildExit::Exited(code)) => {
+                Some(run.explain(msg!(companion_exit_code, command, code)))
             }
-            let failure = match exit {
-                ChildExit::Exited(0) => None,
-                ChildExit::Exited(code) => {
-                    Some(run.explain(msg!(companion_exit_code, command, code)))
-                }
-                ChildExit::Signalled(signal) => Some(msg!(companion_signal, command, signal)),
-            };
-            self.ended(failure, run.uptime);
-        } else if self.last_keepalive.elapsed() >= KEEPALIVE_TIMEOUT
-            && let Some(run) = self.child.kill()
-        {
-            let failure =
-                msg!(companion_silent, command, time = format_duration(KEEPALIVE_TIMEOUT));
-            self.ended(Some(failure), run.uptime);
-        }
+            Some(ChildExit::Signalled(signal)) => Some(msg!(companion_signal, command, signal)),
+            None => {
+                Some(msg!(companion_silent, command, time = format_duration(KEEPALIVE_TIMEOUT)))
+            }
+        };
+        self.ended(failure, run.uptime);
     }
 
     /// Schedules the next start. `failure` is `None` after exit code 0.
@@ -360,7 +356,6 @@ impl Companion {
                     routing.begun(&child);
                 }
                 self.child.started(child, output);
-                self.last_keepalive = Instant::now();
             }
             Err(why) => self.fail(&why),
         }
@@ -371,7 +366,7 @@ impl Companion {
         connection: rustix::fd::OwnedFd,
         runtime: &Path,
     ) -> Result<(Child, ScriptOutput), Message> {
-        let CompanionSpec { command: name, level, limits, outlives, .. } = *self.spec;
+        let CompanionSpec { command: name, level, limits, orphaned, .. } = *self.spec;
         // Look up the user here: the companion would report a failure only in English.
         self.user.as_ref().map(|name| User::lookup(name, None)).transpose()?;
         if let Some(state_dir) = &self.state_dir {
@@ -386,18 +381,12 @@ impl Companion {
         // Pass on the runtime directory for the companion's checks, monitors and alerts.
         command.env(super::programs::RUNTIME_DIR, runtime);
         command.env_remove(CHECK_USER).envs(self.user.iter().map(|user| (CHECK_USER, user)));
-        let launch = Launch { limits, outlives, ..Launch::default() };
-        let (child, pipe) = spawn_connected(command, connection, &launch).map_err(|error| {
+        let launch = Launch { limits, orphaned, ..Launch::reading(connection) };
+        let (child, pipe) = spawn(command, launch).map_err(|error| {
             msg!(companion_cannot_start, command = name, user = self.user, error)
         })?;
         let output = ScriptOutput::new(pipe, self.spec.name, format!("latido {name}"), level);
         Ok((child, output))
-    }
-
-    /// Time until the next start or keepalive deadline.
-    fn due(&self) -> Duration {
-        let at = self.child.start_at().unwrap_or(self.last_keepalive + KEEPALIVE_TIMEOUT);
-        at.saturating_duration_since(Instant::now())
     }
 
     fn fds(&self) -> [Option<rustix::fd::BorrowedFd<'_>>; 2] {
@@ -414,7 +403,7 @@ mod tests {
         let mut sync = Companion::new(&SYNC, None, None);
         let mut exit = |uptime| {
             sync.ended(None, uptime);
-            (sync.due() > RECONNECT, sync.defect.take())
+            (sync.child.start_at() > Some(Instant::now() + RECONNECT), sync.defect.take())
         };
         (0..CLEAN_EXITS).for_each(|_| assert_eq!(exit(Duration::ZERO), (false, None)));
         for pause in [PAUSES.first, 2 * PAUSES.first].map(format_duration) {

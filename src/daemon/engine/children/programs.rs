@@ -15,7 +15,7 @@ use latido_node::logging::Logger;
 use latido_platform::backoff::Backoff;
 use latido_platform::gate::Tag;
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{Child, ChildExit, Launch, Wake, spawn_as, wait_readable};
+use latido_platform::process::{Child, ChildExit, Launch, Orphaned, Wake, spawn, wait_readable};
 use latido_platform::process_tree::Family;
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild};
 use latido_platform::threads;
@@ -48,6 +48,7 @@ const RESTART: RespawnPolicy = RespawnPolicy {
     pause: |step| step.checked_sub(2).map_or(Duration::ZERO, |step| PAUSES.nth(step)),
     first_step: 1,
     stable_after: QUICK,
+    silence: None,
 };
 /// A program that ignores SIGTERM is killed after this time.
 const GRACE: Duration = Duration::from_secs(5);
@@ -263,9 +264,9 @@ impl ProgramJob {
             command.env("USER", &user.name).env("LOGNAME", &user.name).env("HOME", &user.home);
         }
         self.family.enter();
-        let family = Some(&self.family);
-        let launch = Launch { family, user: user.as_ref(), asked: true, ..Launch::default() };
-        let started = spawn_as(command, &launch);
+        let (family, orphaned) = (Some(&self.family), Orphaned::Terminated);
+        let launch = Launch { family, user: user.as_ref(), orphaned, ..Launch::default() };
+        let started = spawn(command, launch);
         let (child, pipe) = started.map_err(|error| msg!(program_cannot_run, error))?;
         Ok((child, ScriptOutput::new(pipe, "program", path.to_owned(), Level::Info)))
     }
@@ -292,8 +293,8 @@ impl ProgramJob {
 
     /// Reads the program's output and checks whether it has exited. Returns the reason if so.
     fn reap(&mut self) -> Option<Message> {
-        self.child.read_output();
-        let (end, run) = self.child.reap()?;
+        let run = self.child.poll().ended?;
+        let end = run.exit?;
         let mut how = run.explain(match end {
             ChildExit::Exited(code) => msg!(program_exit_code, code),
             ChildExit::Signalled(signal) => msg!(program_exit_signal, signal),

@@ -10,7 +10,7 @@ use latido_config::{DeviceKind, NodeConfig, Rule};
 use latido_core::id::{JobId, NodeId};
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{ChildExit, spawn, spawn_with_closed_input, wait_readable};
+use latido_platform::process::{ChildExit, Launch, file_of, spawn, wait_readable};
 
 use rustix::fd::AsFd;
 use std::cell::RefCell;
@@ -336,11 +336,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         let grace = GRACE.min(program.device.timeout / 4);
         let left = deadline.saturating_duration_since(Instant::now());
         let (command, input) = program.command(action, left);
-        let started = if input.is_empty() {
-            spawn(command)
-        } else {
-            spawn_with_closed_input(command, &input)
-        };
+        let started = file_of(&input).and_then(|it| spawn(command, Launch::reading(it)));
         let (mut child, pipe) = started.map_err(|error| {
             AgentError::Because(msg!(fence_action_cannot_run, action = action.word(), error))
         })?;

@@ -15,9 +15,7 @@ use crate::logging::{EventNames, LogMessage, Notice};
 use latido_api::Names;
 use latido_core::io::{Event, LinkState, Proof, Reason, StopReason};
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{
-    Child, ChildExit, spawn_to_stay, spawn_with_closed_input, wait_readable,
-};
+use latido_platform::process::{Child, ChildExit, Launch, file_of, spawn, wait_readable};
 use latido_platform::user_program;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::fs::{FlockOperation, OFlags, flock};
@@ -313,7 +311,7 @@ impl HookProcess {
         // Use /proc/self/exe, not the program's path: an upgrade may have replaced that file.
         let mut command = Command::new("/proc/self/exe");
         command.arg("hooks");
-        let process = spawn_to_stay(command, input, output)?;
+        let (process, _) = spawn(command, Launch::staying(input, output))?;
         let mut first = serde_json::to_vec(calls)?;
         first.push(b'\n');
         first.extend(lines.as_bytes());
@@ -367,7 +365,8 @@ fn call_once(calls: &HookSettings, payload: &HookEvent) -> Result<(), String> {
     let mut command = user_program::command(program);
     command.args(&calls.program[1..]).envs(calls.environment.iter().cloned());
     command.envs(payload.variables());
-    let started = spawn_with_closed_input(command, &payload.line())
+    let started = file_of(&payload.line())
+        .and_then(|it| spawn(command, Launch::reading(it)))
         .map_err(|error| format!("cannot start: {error}"))?;
     await_exit(started, program, calls.timeout)
 }

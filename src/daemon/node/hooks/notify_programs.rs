@@ -6,7 +6,7 @@ use super::{HookSettings, await_exit};
 use latido_config::{NodeConfig, Redacted, name_hash};
 use latido_core::tracking::GroupRole;
 use latido_platform::output_reader::OutputReader;
-use latido_platform::process::{Child, Launch, spawn_as};
+use latido_platform::process::{Child, Launch, spawn};
 use latido_platform::systemd_jobs::{QUEUED_START, end_waits};
 use latido_platform::thread::lock;
 use latido_platform::threads;
@@ -99,7 +99,7 @@ impl NotifyCall {
         command.args(arguments).envs(settings.environment.iter().cloned());
         command.env("LATIDO_GROUP", &self.group);
         user.iter().for_each(|user| _ = command.envs(user.environment()));
-        let (child, pipe) = spawn_as(command, &Launch { user: user.as_ref(), ..Launch::default() })
+        let (child, pipe) = spawn(command, Launch { user: user.as_ref(), ..Launch::default() })
             .map_err(|error| format!("cannot start: {error}"))?;
         let dir = settings.lock.with_file_name("output");
         let reader = OutputReader::appoint(&dir, (&self.group, program), &pipe);

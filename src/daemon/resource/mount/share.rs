@@ -1,7 +1,7 @@
 //! Network shares, whose server may be unreachable when the group stops.
 use super::within;
 use latido_platform::mount_table::Mounted;
-use latido_platform::process::{ChildExit, spawn};
+use latido_platform::process::{ChildExit, Launch, spawn};
 use rustix::io::Errno;
 use rustix::mount::{UnmountFlags, unmount};
 use std::path::Path;
@@ -29,7 +29,7 @@ pub(super) fn answers(directory: &Path, timeout: Duration) -> bool {
 /// Whether the command fails or times out. False if it cannot be started: that says nothing about
 /// the server, and is no reason to discard writes.
 fn fails(command: Command, timeout: Duration) -> bool {
-    let Ok((mut child, _output)) = spawn(command) else { return false };
+    let Ok((mut child, _output)) = spawn(command, Launch::default()) else { return false };
     let end = child.run_until(Instant::now() + timeout, Duration::ZERO, &mut ());
     end != Some(ChildExit::Exited(0))
 }

@@ -5,7 +5,7 @@ use crate::script::{ScriptKind, executable_by};
 use latido_config::{ResourceSpec, RunSpec};
 use latido_messages::msg;
 use latido_platform::permissions::is_interpreter;
-use latido_platform::process::{ChildExit, spawn};
+use latido_platform::process::{ChildExit, Launch, spawn};
 use latido_platform::runner::CapturedOutput;
 use latido_platform::user::User;
 use latido_platform::user_program;
@@ -143,7 +143,7 @@ fn validate(agent: &Agent, earlier: &EarlierResources) -> Readiness {
     }
     let mut command = agent.command("validate-all");
     command.env("OCF_RESOURCE_INSTANCE", agent.instance("standby"));
-    let Ok((mut child, pipe)) = spawn(command) else { return Ok(()) };
+    let Ok((mut child, pipe)) = spawn(command, Launch::default()) else { return Ok(()) };
     let mut output = CapturedOutput::tail(pipe, 1 << 10);
     let end = child.run_until(Instant::now() + VALIDATION, Duration::ZERO, &mut output);
     if end != Some(ChildExit::Exited(ocf::NOT_INSTALLED)) {

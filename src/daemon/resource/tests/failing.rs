@@ -1,7 +1,7 @@
 //! Tests of resources that fail while their group runs, and of their dependents.
 use super::*;
 use latido_config::RunSpec;
-use latido_platform::process::{Launch, spawn_as};
+use latido_platform::process::{Launch, spawn};
 use latido_platform::process_tree::Family;
 use latido_testing::wait_for;
 
@@ -122,7 +122,7 @@ fn what_others_run_for_a_script_is_stopped_by_it_at_the_end_of_the_lease() {
     let mut command = std::process::Command::new("/bin/sleep");
     command.arg("60");
     let launch = Launch { family: Some(&family), ..Launch::default() };
-    let (mut machine, _output) = spawn_as(command, &launch).expect("started");
+    let (mut machine, _output) = spawn(command, launch).expect("started");
     let pid = machine.pid();
     let slow = format!(
         "case $action in\nstart) touch $state;;\nstop) sleep 1; kill {pid}; rm -f $state;;\n\

@@ -2,9 +2,8 @@
 use latido_config::{Compose, ContainerEngine};
 use latido_driver::ActionDeadline;
 use latido_messages::{Message, msg};
-use latido_platform::process::{ChildExit, Launch, file_of, spawn_as};
+use latido_platform::process::{ChildExit, Launch, file_of, output};
 use latido_platform::process_list::ListedProcess;
-use latido_platform::runner::CapturedOutput;
 use latido_platform::{systemd, user_program};
 use rustix::fd::AsFd;
 use serde_json::Value;
@@ -153,19 +152,14 @@ fn capture(command: Command, directory: &Path, limit: ActionDeadline) -> io::Res
     let mut errors = File::from(file_of(&[])?);
     let launch =
         Launch { directory: Some(directory), errors: Some(errors.as_fd()), ..Launch::default() };
-    let (mut child, pipe) = spawn_as(command, &launch)?;
-    let mut output = CapturedOutput::head(pipe, OUTPUT_MAX);
-    match child.run_until(std::time::Instant::now() + limit.left(), Duration::ZERO, &mut output) {
-        None => Err(io::ErrorKind::TimedOut.into()),
-        Some(ChildExit::Exited(0)) => Ok(output.text()),
-        Some(_) => {
-            let mut end = Vec::new();
-            errors
-                .seek(SeekFrom::Start(errors.metadata()?.len().saturating_sub(QUOTE_MAX.into())))?;
-            errors.take(QUOTE_MAX.into()).read_to_end(&mut end)?;
-            Err(io::Error::other(without_values(&one_line(&String::from_utf8_lossy(&end)))))
-        }
+    let printed = output(command, launch, limit.left(), OUTPUT_MAX)?;
+    if printed.exit == ChildExit::Exited(0) {
+        return Ok(String::from_utf8_lossy(&printed.bytes).into_owned());
     }
+    let mut end = Vec::new();
+    errors.seek(SeekFrom::Start(errors.metadata()?.len().saturating_sub(QUOTE_MAX.into())))?;
+    errors.take(QUOTE_MAX.into()).read_to_end(&mut end)?;
+    Err(io::Error::other(without_values(&one_line(&String::from_utf8_lossy(&end)))))
 }
 
 /// Hides the values that Compose quotes when it cannot interpolate them. They are often passwords,

@@ -1,6 +1,6 @@
 //! The stream of DRBD's state changes.
 use super::DrbdState;
-use latido_platform::process::{Child, spawn, wait_readable};
+use latido_platform::process::{Child, Launch, spawn, wait_readable};
 use rustix::fd::{AsFd, OwnedFd};
 use std::process::Command;
 use std::time::Duration;
@@ -19,7 +19,7 @@ impl DrbdEvents {
     pub fn open() -> std::io::Result<DrbdEvents> {
         let mut command = Command::new("drbdsetup");
         command.args(["events2", "all"]);
-        let (child, pipe) = spawn(command)?;
+        let (child, pipe) = spawn(command, Launch::default())?;
         Ok(DrbdEvents { child, pipe, rest: Vec::new(), state: DrbdState::default() })
     }
 

@@ -13,7 +13,7 @@ use latido_messages::{Message, MessageTable, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::mailbox;
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{spawn_with_input, wait_readable};
+use latido_platform::process::{self, Launch, wait_readable};
 use latido_platform::supervised::{RespawnPolicy, SupervisedChild, own_command};
 use latido_platform::thread::lock;
 use latido_platform::threads;
@@ -25,9 +25,13 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 const PAUSES: Backoff = Backoff::millis(1_000, 30_000);
-const RESTART: RespawnPolicy =
-    RespawnPolicy { pause: |step| PAUSES.nth(step), first_step: 0, stable_after: SILENCE };
-/// A keeper that has reported nothing for this long is killed.
+const RESTART: RespawnPolicy = RespawnPolicy {
+    pause: |step| PAUSES.nth(step),
+    first_step: 0,
+    stable_after: SILENCE,
+    silence: Some(SILENCE),
+};
+/// A keeper that has printed nothing for this long is killed.
 const SILENCE: Duration = Duration::from_secs(60);
 /// Shorter than the keeper's own interval, so that it has a verdict by its next turn.
 const POLL_INTERVAL: Duration = Duration::from_millis(700);
@@ -159,11 +163,14 @@ fn spawn(
 ) -> io::Result<OwnedFd> {
     let command = own_command("volume-keeper");
     let lines = format!("{}\n{}\n", serde_json::to_string(task)?, serde_json::to_string(first)?);
-    let (child, pipe, input) = spawn_with_input(command, lines.as_bytes())?;
+    let (reader, mut input) = io::pipe()?;
+    rustix::fs::fcntl_setfl(&input, rustix::fs::OFlags::NONBLOCK)?;
+    io::Write::write_all(&mut input, lines.as_bytes())?;
+    let (child, pipe) = process::spawn(command, Launch::reading(reader))?;
     let label = format!("volume {}", task.volume.name);
     let output = ScriptOutput::new(pipe, module_path!(), label, log::Level::Warn);
     keeper.started(child, output.with_records());
-    Ok(input)
+    Ok(input.into())
 }
 
 /// Runs and restarts a volume's keeper. `waiting` is dropped at its first report.
@@ -173,7 +180,7 @@ fn supervise(
     mut relay: KeeperRelay,
     mut waiting: Option<Sender<()>>,
 ) {
-    let (mut keeper, mut last_heard) = (SupervisedChild::new(RESTART), Instant::now());
+    let mut keeper = SupervisedChild::new(RESTART);
     let mut logged = Vec::new();
     let mut publish = |report: KeeperReport, relay: &mut KeeperRelay| {
         let stamp = report.stamp;
@@ -187,7 +194,6 @@ fn supervise(
     };
     loop {
         if keeper.is_due() {
-            last_heard = Instant::now();
             let first = relay.input();
             match spawn(task, &first, &mut keeper) {
                 Ok(pipe) => relay.keeper = Some((pipe, first)),
@@ -199,14 +205,13 @@ fn supervise(
         }
         wait_readable(&[keeper.output_fd(), keeper.exit_fd()], Some(POLL_INTERVAL));
         relay.give_input();
-        if keeper.read_output()
+        let news = keeper.poll();
+        if news.has_output
             && let Ok(report) = serde_json::from_slice(keeper.record())
         {
-            last_heard = Instant::now();
             publish(report, &mut relay);
         }
-        let hung = (last_heard.elapsed() > SILENCE).then(|| keeper.kill()).flatten();
-        if let Some(run) = hung.or_else(|| Some(keeper.reap()?.1)) {
+        if let Some(run) = news.ended {
             publish(unknown(task, Some(run.explain("latido volume-keeper".into()))), &mut relay);
             relay.keeper = None;
             keeper.reset_if_stable(run.uptime);

@@ -168,15 +168,9 @@ pub(crate) fn execute(
     let (program, arguments) = words.split_first().ok_or("empty command")?;
     let mut command = Command::new(if program == "latido" { THIS_PROGRAM } else { program });
     command.args(arguments).env("LC_ALL", "C.UTF-8");
-    let start = || -> io::Result<_> {
-        let (reader, writer) = io::pipe()?;
-        rustix::fs::fcntl_setfl(&reader, rustix::fs::OFlags::NONBLOCK)?;
-        let launch = Launch { errors: Some(writer.as_fd()), ..Launch::default() };
-        let (input, output) = (process::file_of(input)?, writer.try_clone()?.into());
-        Ok((process::spawn_between(command, input, output, &launch)?, reader))
-    };
+    let start = || process::spawn(command, Launch::reading(process::file_of(input)?));
     let (mut child, pipe) = start().map_err(|error| format!("cannot run {program}: {error}"))?;
-    let mut output = CapturedOutput::head(pipe.into(), OUTPUT_MAX);
+    let mut output = CapturedOutput::head(pipe, OUTPUT_MAX);
     let deadline = Instant::now() + Duration::from_secs(seconds.into());
     let exit = child.run_until(deadline, Duration::from_secs(1), &mut output);
     let exit = exit.ok_or_else(|| format!("`{}` timed out after {seconds} s", words.join(" ")))?;
