@@ -123,14 +123,9 @@ fn write(args: &InitArgs) -> Result<String, String> {
 
 /// The interface of the default route.
 fn routed() -> Option<String> {
-    let routes = fs::read_to_string("/proc/net/route").ok()?;
-    // Each line starts with the interface name and the destination in hexadecimal.
-    let default = |line: &str| {
-        let mut words = line.split_whitespace();
-        let name = words.next()?;
-        (words.next() == Some("00000000")).then(|| name.to_owned())
-    };
-    routes.lines().find_map(default)
+    let mut socket = latido_platform::netlink::NetlinkSocket::open().ok()?;
+    let index = socket.routes(true).ok()?.iter().find(|it| it.is_main_default())?.index()?;
+    Some(socket.link_by_index(index).ok()??.name)
 }
 
 /// Validates the text before it is written.

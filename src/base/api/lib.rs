@@ -67,9 +67,7 @@ pub use level::Level;
 pub use measured::MeasuredReport;
 pub use modem::LinesReport;
 pub use names::Names;
-pub use problems::{
-    group_problem, group_problem_message, problem_messages, problems, takeover_obstacles,
-};
+pub use problems::{group_problem_message, problem_messages, problems, takeover_obstacles};
 pub use protocol::{ControlReply, ControlRequest, Order, refusal};
 pub use span::{span, span_message};
 pub use web::WebReport;

@@ -74,6 +74,13 @@ pub fn control_group(pid: i32) -> Option<String> {
     groups.into_iter().find(|it| it.hierarchy == 0).map(|it| it.pathname)
 }
 
+/// The names on the paths of a process's control groups below `top`, in every hierarchy.
+pub fn control_group_names(pid: i32, top: &str) -> Vec<String> {
+    let groups = Process::new(pid).and_then(|it| it.cgroups()).map(|it| it.0).unwrap_or_default();
+    let paths = groups.iter().filter_map(|it| it.pathname.strip_prefix(top));
+    paths.flat_map(|path| path.split('/')).map(str::to_owned).collect()
+}
+
 impl ListedProcess {
     /// Reads a process's details; `None` if it has exited.
     pub fn of(pid: i32) -> Option<ListedProcess> {

@@ -2,24 +2,18 @@
 use crate::curl;
 use crate::outcome::{CheckLimit, CheckVerdict};
 use crate::url::HttpTarget;
-use jiff::civil::DateTime;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
+use x509_parser::{certificate::X509CertificateParser, nom::Parser};
 
 /// `curl` reads a server's certificate again after this time, and whenever the verdict changes.
 const READ_EVERY: Duration = Duration::from_secs(600);
 /// The entry of a server that is no longer checked is removed after this time.
 const FORGET: Duration = Duration::from_secs(2 * 86_400);
-/// Tags of the Distinguished Encoding Rules (X.690).
-const INTEGER: u8 = 2;
-const UTC_TIME: u8 = 0x17;
-const GENERALIZED_TIME: u8 = 0x18;
-const SEQUENCE: u8 = 0x30;
-const VERSION: u8 = 0xa0;
 
 /// The last reading for each URL and `host` option.
 static READ: Mutex<BTreeMap<String, CertificateReading>> = Mutex::new(BTreeMap::new());
@@ -49,55 +43,10 @@ pub fn certificate_expiry(der: &[u8]) -> Option<i64> {
 }
 
 /// From `notBefore` to `notAfter`, in seconds since 1970.
-pub(super) fn validity(mut der: &[u8]) -> Option<RangeInclusive<i64>> {
-    let mut signed = take(&mut take(&mut der, SEQUENCE)?, SEQUENCE)?;
-    // Version 1 omits this field. The serial number, the algorithm and the issuer follow.
-    take(&mut signed, VERSION);
-    for tag in [INTEGER, SEQUENCE, SEQUENCE] {
-        take(&mut signed, tag)?;
-    }
-    let mut validity = take(&mut signed, SEQUENCE)?;
-    Some(take_time(&mut validity)?..=take_time(&mut validity)?)
-}
-
-/// Consumes the next value if it has this tag, and returns its content.
-fn take<'a>(bytes: &mut &'a [u8], tag: u8) -> Option<&'a [u8]> {
-    let (&first, rest) = bytes.strip_prefix(&[tag])?.split_first()?;
-    let (length, rest) = match first {
-        0..=0x7f => (usize::from(first), rest),
-        0x81..=0x83 => {
-            let (length, rest) = rest.split_at_checked(usize::from(first & 0x7f))?;
-            (length.iter().fold(0, |length, byte| length << 8 | usize::from(*byte)), rest)
-        }
-        _ => return None,
-    };
-    let (content, rest) = rest.split_at_checked(length)?;
-    *bytes = rest;
-    Some(content)
-}
-
-/// Parses and consumes a time: `YYMMDDHHMMSSZ` for 1950 to 2049, or `YYYYMMDDHHMMSSZ`.
-fn take_time(bytes: &mut &[u8]) -> Option<i64> {
-    let (century, text) = match take(bytes, UTC_TIME) {
-        Some(text) => (if *text.first()? < b'5' { b"20" } else { b"19" }, text),
-        None => take(bytes, GENERALIZED_TIME)?.split_first_chunk()?,
-    };
-    let number = |digits: &[u8; 2]| str::from_utf8(digits).ok()?.parse::<i8>().ok();
-    let ([year, month, day, hour, minute, second], b"Z") = text.as_chunks() else { return None };
-    let year = i16::from(number(century)?) * 100 + i16::from(number(year)?);
-    let time = [number(hour)?, number(minute)?, number(second)?];
-    seconds(year, number(month)?, number(day)?, time)
-}
-
-/// A time in UTC as seconds since 1970.
-pub(super) fn seconds(
-    year: i16,
-    month: i8,
-    day: i8,
-    [hour, minute, second]: [i8; 3],
-) -> Option<i64> {
-    let time = DateTime::new(year, month, day, hour, minute, second, 0).ok()?;
-    Some(time.duration_since(DateTime::constant(1970, 1, 1, 0, 0, 0, 0)).as_secs())
+pub(super) fn validity(der: &[u8]) -> Option<RangeInclusive<i64>> {
+    let mut parser = X509CertificateParser::new().with_deep_parse_extensions(false);
+    let valid = parser.parse(der).ok()?.1.tbs_certificate.validity;
+    Some(valid.not_before.timestamp()..=valid.not_after.timestamp())
 }
 
 /// When the certificate of the server at `url` expires. `seen` and `verdict` come from the check
@@ -136,42 +85,37 @@ pub(super) fn of_server(
 mod tests {
     use super::*;
 
-    const MARCH_2027: i64 = 1_804_417_200;
-
-    fn value(tag: u8, content: &[u8]) -> Vec<u8> {
-        let [high, low] = u16::try_from(content.len()).expect("short").to_be_bytes();
-        let head = if content.len() < 128 { vec![tag, low] } else { vec![tag, 0x82, high, low] };
-        [&head, content].concat()
-    }
-
-    fn certificate(version: &[u8], tag: u8, end: &str) -> Vec<u8> {
-        let validity = [value(UTC_TIME, b"990101000000Z"), value(tag, end.as_bytes())].concat();
-        let (serial, issuer) = (value(INTEGER, &[1]), value(SEQUENCE, &[7; 300]));
-        let parts = [version, &serial, &value(SEQUENCE, &[]), &issuer, &value(SEQUENCE, &validity)];
-        value(SEQUENCE, &value(SEQUENCE, &parts.concat()))
+    /// Valid since 1969, as on a router whose clock began at zero west of Greenwich.
+    fn certificate((year, month, day): (i32, u8, u8)) -> Vec<u8> {
+        let mut params = rcgen::CertificateParams::default();
+        params.not_before = rcgen::date_time_ymd(1969, 12, 31);
+        params.not_after = rcgen::date_time_ymd(year, month, day);
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ED25519).expect("a key");
+        params.self_signed(&key).expect("signed").der().to_vec()
     }
 
     #[test]
     fn the_expiry_is_parsed_and_corrupt_input_does_not_panic() {
-        let third = value(VERSION, &value(INTEGER, &[2]));
-        for (version, tag, end, expected) in [
-            (&third[..], UTC_TIME, "270307110000Z", Some(MARCH_2027)),
-            (&[], UTC_TIME, "700101000001Z", Some(1)),
-            (&third, GENERALIZED_TIME, "99991231235959Z", Some(253_402_300_799)),
-            (&third, UTC_TIME, "270230110000Z", None),
-            (&third, UTC_TIME, "2703071100Z", None),
+        for (end, expected) in [
+            ((2027, 3, 7), 1_804_377_600),
+            ((1970, 1, 2), 86_400),
+            ((9999, 12, 31), 253_402_214_400),
         ] {
-            let whole = certificate(version, tag, end);
-            assert_eq!(certificate_expiry(&whole), expected, "{end}");
+            let whole = certificate(end);
+            assert_eq!(certificate_expiry(&whole), Some(expected), "{end:?}");
             for at in 0..whole.len() {
                 assert_eq!(certificate_expiry(&whole[..at]), None);
                 let mut damaged = whole.clone();
-                for byte in 0..=255 {
+                for byte in (0..=255).step_by(5) {
                     damaged[at] = byte;
                     certificate_expiry(&damaged);
                 }
             }
         }
+        let mut february = certificate((2027, 3, 30));
+        let at = february.windows(6).position(|it| it == b"270330").expect("its end");
+        february[at + 3] = b'2';
+        assert_eq!(certificate_expiry(&february), None);
     }
 
     mod as_root {

@@ -1,12 +1,13 @@
 //! Requests through `curl`: all `https` checks of the small build, and otherwise only those that
 //! the built-in client cannot make.
-use crate::certificate::{ServerCertificate, seconds};
+use crate::certificate::ServerCertificate;
 use crate::connect;
 use crate::http::HttpCheck;
 use crate::outcome::{CheckError, CheckLimit, not_run};
 use crate::program::CheckProcess;
 use crate::redirect::HttpHop;
 use crate::url::HttpTarget;
+use jiff::civil::DateTime;
 use latido_messages::msg;
 use latido_platform::user::User;
 use latido_platform::user_program;
@@ -62,16 +63,10 @@ pub(super) fn read_expiry(
 /// Parses curl's line `* expire date: Mar  7 11:00:00 2027 GMT`, or with GnuTLS `… Sun, 07 Mar 2027
 /// 11:00:00 GMT`.
 fn expire_date(line: &str) -> Option<i64> {
-    const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
-    let date = line.strip_prefix('*')?.trim_start().strip_prefix("expire date:")?;
-    let ([month, day, time, year, "GMT"] | [_, day, month, year, time, "GMT"]) =
-        date.split_whitespace().collect::<Vec<_>>()[..]
-    else {
-        return None;
-    };
-    let (month, _) = (1..).zip(MONTHS.split(' ')).find(|(_, name)| *name == month)?;
-    let time: Vec<i8> = time.split(':').map_while(|part| part.parse().ok()).collect();
-    seconds(year.parse().ok()?, month, day.parse().ok()?, time.try_into().ok()?)
+    let date = line.strip_prefix('*')?.trim_start().strip_prefix("expire date:")?.trim();
+    let formats = ["%b %e %T %Y GMT", "%a, %d %b %Y %T GMT"];
+    let time = formats.into_iter().find_map(|format| DateTime::strptime(format, date).ok())?;
+    Some(time.duration_since(DateTime::constant(1970, 1, 1, 0, 0, 0, 0)).as_secs())
 }
 
 /// The command line for `url`. `name` replaces its host in the `Host` header and for TLS.

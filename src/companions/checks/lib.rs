@@ -34,7 +34,7 @@ pub use echo::round_trip;
 pub use outcome::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict};
 pub use outcome::{plain, without_secrets};
 pub use rise_fall::RiseFall;
-pub use transport::{Dialogue, converse, exchange};
+pub use transport::{Dialogue, exchange};
 pub use url::{basic_authorization, basic_credentials, login_secrets};
 pub use warnings::{is_warning, note_warning, report_warnings};
 

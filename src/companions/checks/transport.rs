@@ -1,11 +1,8 @@
 //! TCP and UDP exchanges whose protocol the caller implements.
 use crate::connect::{self, TimedStream};
 use crate::outcome::{CheckError, CheckLimit};
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::net::SocketAddr;
-
-/// Maximum number of bytes that [`converse`] reads.
-const RECEIVED_MAX: usize = 1 << 20;
 
 /// A TCP connection whose reads and writes fail at the check's deadline.
 pub struct Dialogue {
@@ -57,30 +54,6 @@ impl Dialogue {
     }
 }
 
-/// Sends `first` over TCP, and returns all that was received. After each read, `more` gets the data
-/// so far, and returns the bytes to send next, or `None` to stop.
-///
-/// # Errors
-/// The connection fails or times out.
-pub fn converse(
-    (host, port): (&str, u16),
-    first: &[u8],
-    limit: CheckLimit,
-    more: &mut dyn FnMut(&[u8]) -> Option<Vec<u8>>,
-) -> Result<Vec<u8>, CheckError> {
-    let mut connection = TimedStream::open(host, port, limit)?;
-    let (mut received, mut next, mut part) = (Vec::new(), Some(first.to_vec()), [0; 4096]);
-    while let Some(words) = next.filter(|_| received.len() < RECEIVED_MAX) {
-        connection.write_all(&words).map_err(|error| limit.failure(&error))?;
-        match connection.read(&mut part).map_err(|error| limit.failure(&error))? {
-            0 => break,
-            length => received.extend_from_slice(&part[..length]),
-        }
-        next = more(&received);
-    }
-    Ok(received)
-}
-
 /// Repeats a UDP request until `is_answer` accepts a response, and returns that.
 ///
 /// # Errors
@@ -99,6 +72,7 @@ mod tests {
     use super::*;
     use latido_testing::wait_until;
     use rustix::process::{Pid, Signal, kill_process};
+    use std::io::Read;
     use std::net::TcpListener;
     use std::process::{Command, Stdio};
     use std::time::Duration;

@@ -92,9 +92,10 @@ impl ResourceDefinition {
 
     /// Whether a process runs in its unit, or in an instance such as `postfix@-.service`.
     pub fn has_process(&self, pid: i32) -> bool {
-        let groups = std::fs::read_to_string(format!("/proc/{pid}/cgroup")).unwrap_or_default();
+        let groups = latido_platform::process_list::control_group_names(pid, "/");
         self.units.first().and_then(|unit| unit.rsplit_once('.')).is_some_and(|(name, _)| {
-            [".service", "@"].iter().any(|end| groups.contains(&format!("/{name}{end}")))
+            let mut ends = groups.iter().filter_map(|it| it.strip_prefix(name));
+            ends.any(|end| end == ".service" || end.starts_with('@'))
         })
     }
 

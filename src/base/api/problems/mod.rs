@@ -18,7 +18,7 @@ pub use merge::{ClusterProblem, of_cluster};
 pub use relayed::{relay, with_relayed};
 pub use rows::{NodeProblem, ProblemRow, ProblemState, complete, of_node};
 
-use crate::report::{GroupReport, NodeReport, Report};
+use crate::report::{NodeReport, Report};
 use crate::volumes::{VolumeState, volumes_of};
 use crate::{config_differences, own_links};
 use latido_messages::{Message, msg};
@@ -26,11 +26,6 @@ use latido_messages::{Message, msg};
 /// [`problem_messages`] in English.
 pub fn problems(report: &Report) -> Vec<String> {
     problem_messages(report).into_iter().map(String::from).collect()
-}
-
-/// [`group_problem_message`] in English.
-pub fn group_problem(group: &GroupReport, report: &Report) -> Option<String> {
-    group_problem_message(group, report).map(String::from)
 }
 
 /// Returns the problems that need attention, most urgent first, each with its fix. A node that is

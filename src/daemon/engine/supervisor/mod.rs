@@ -13,8 +13,6 @@ mod release;
 
 pub use guard::{LeaseGuard, services};
 pub use programs::ENGINE_INTERFACE;
-#[allow(deprecated)]
-pub use release::release_addresses;
 pub use release::{Release, addresses, release_noted};
 
 use latido_api::Level;

@@ -52,15 +52,6 @@ pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
     Ok(removed)
 }
 
-/// Removes the addresses of all configured groups, and returns those that were assigned.
-///
-/// # Errors
-/// The kernel fails to remove an address. The other addresses are still removed.
-#[deprecated(note = "use release_noted, which reads the engine's recorded addresses")]
-pub fn release_addresses(config: &NodeConfig) -> Result<Vec<String>, String> {
-    remove(&addresses(config))
-}
-
 /// The addresses of all groups, for
 /// [`note_addresses`](latido_node::run_dir::RuntimeDir::note_addresses).
 pub fn addresses(config: &NodeConfig) -> Vec<NotedAddress> {

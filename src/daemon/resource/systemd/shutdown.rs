@@ -5,6 +5,7 @@
 //! unit would need a `daemon-reload`, and could make a cycle.
 use super::SystemdService;
 use latido_platform::process::printed_by;
+use latido_platform::process_list::control_group_names;
 use latido_platform::systemd::{QUERY_TIMEOUT, show};
 use std::process::Command;
 
@@ -12,8 +13,8 @@ use std::process::Command;
 ///
 /// It also keeps the unit loaded, so that systemd remembers how its start has ended.
 pub(crate) fn hold_at_shutdown(unit: &str) -> bool {
-    let groups = std::fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    let Some(own) = own_unit(&groups) else { return true };
+    let groups = control_group_names(std::process::id().cast_signed(), "/system.slice/");
+    let Some(own) = groups.iter().find(|name| name.ends_with(".service")) else { return true };
     let stem = unit.trim_end_matches(".service").replace('@', "-");
     let holder = format!("latido-stops-{stem}.service");
     if show("ActiveState", &[&holder]).iter().any(|it| it.value("ActiveState") == "active") {
@@ -34,10 +35,4 @@ pub(crate) fn hold_at_shutdown(unit: &str) -> bool {
     command.args(["--quiet", "--no-block", "--collect", "--remain-after-exit", "--unit", &holder]);
     command.args(properties.map(|it| format!("--property={it}"))).arg("true");
     printed_by(command, QUERY_TIMEOUT).is_some()
-}
-
-/// The system service that this process belongs to, from `/proc/self/cgroup`.
-fn own_unit(groups: &str) -> Option<&str> {
-    let paths = groups.lines().filter_map(|line| line.split_once(":/system.slice/"));
-    paths.flat_map(|(_, path)| path.split('/')).find(|name| name.ends_with(".service"))
 }

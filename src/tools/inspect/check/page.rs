@@ -3,11 +3,11 @@
 use super::notify::{missing, secret_file};
 use crate::Finding;
 use latido_config::{NodeConfig, Tls};
+use latido_platform::netlink::tcp_listeners;
+use latido_platform::process_list::ListedProcess;
 use std::collections::BTreeSet;
-use std::fs;
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};
-use std::path::{Path, PathBuf};
 
 /// Warnings about `[page]`, and about features that need the web companion if it is not built in.
 pub(super) fn check(config: &NodeConfig) -> Vec<Finding> {
@@ -67,32 +67,11 @@ fn is_taken(address: SocketAddr) -> bool {
     if !TcpListener::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrInUse) {
         return false;
     }
-    let read = |path: &Path| fs::read_to_string(path).unwrap_or_default();
-    let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(|path| read(Path::new(path))).concat();
-    let port = format!(":{:04X}", address.port());
-    // proc_net(5): the local address, the state (0A: listening) and the inode.
-    let socket = |line: &str| match line.split_whitespace().collect::<Vec<_>>()[..] {
-        [_, local, _, "0A", _, _, _, _, _, inode, ..] if local.ends_with(&port) => {
-            Some(PathBuf::from(format!("socket:[{inode}]")))
-        }
-        _ => None,
-    };
-    let sockets: Vec<PathBuf> = tables.lines().filter_map(socket).collect();
-    let processes = fs::read_dir("/proc").into_iter().flatten().flatten().map(|it| it.path());
-    let ours = processes.filter(|process| read(&process.join("comm")) == "latido-desk\n");
-    let mut held = Vec::new();
-    for process in ours {
-        let open = fs::read_dir(process.join("fd"));
-        let files = open.map(|open| open.flatten().map(|fd| fs::read_link(fd.path())).collect());
-        for file in files.unwrap_or_else(|error| vec![Err(error)]) {
-            match file {
-                Ok(file) => held.push(file),
-                // Reading the companion's descriptors needs CAP_SYS_PTRACE. Without it, assume that
-                // the companion owns the port.
-                Err(error) if error.kind() == ErrorKind::PermissionDenied => return false,
-                Err(_) => {}
-            }
-        }
-    }
-    sockets.iter().any(|socket| !held.contains(socket))
+    let ours = Vec::from_iter(ListedProcess::all().filter(|it| it.name == "latido-desk"));
+    let held = Vec::from_iter(ours.iter().flat_map(ListedProcess::sockets));
+    // Reading the companion's descriptors needs CAP_SYS_PTRACE. Without it, assume that the
+    // companion owns the port.
+    let is_unknown = !ours.is_empty() && held.is_empty();
+    let mut sockets = tcp_listeners().unwrap_or_default().into_iter();
+    !is_unknown && sockets.any(|it| it.local.port() == address.port() && !held.contains(&it.inode))
 }
