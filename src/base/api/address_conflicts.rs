@@ -1,26 +1,9 @@
 //! Address conflicts: other machines that use one of this node's floating addresses.
 use super::report::{GroupReport, Report};
+pub use crate::report::RivalReport;
 use latido_core::io::NodeState;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
-
-/// An address conflict: another machine uses an address of a group that runs on this node.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct RivalReport {
-    /// The group that the address belongs to.
-    pub group: String,
-    /// The address that the other machine claims.
-    pub address: String,
-    /// The MAC address that it claims for the address.
-    pub mac: String,
-    /// The interface on which the claim was received.
-    pub interface: String,
-    /// Milliseconds since its last claim.
-    pub last_ms: u64,
-    /// Whether the address belongs to this machine's default gateway.
-    pub gateway: bool,
-}
 
 /// A problem for each machine that uses an address of a group that runs on this node.
 pub fn problems(report: &Report) -> Vec<Message> {

@@ -1,5 +1,5 @@
 //! The state of load balancing on one node: `latido balance status --json`.
-use super::states::StateWord;
+use super::states::{StateWord, words};
 use latido_messages::MessageTable;
 use serde::{Deserialize, Serialize};
 
@@ -103,6 +103,15 @@ pub enum RealServerState {
     /// The fallback server. Its weight shows whether it is in use.
     Fallback,
 }
+
+words!(RealServerState {
+    Up => "up",
+    Down => "down",
+    Unchecked => "unchecked",
+    Drained => "drained",
+    Removed => "removed",
+    Fallback => "fallback",
+});
 
 /// The part of [`BalanceReport`] that is in the status.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

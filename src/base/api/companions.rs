@@ -1,16 +1,11 @@
 //! The settings of the companions `sync` and `uplink`, and the status that they and `monitor`
 //! report.
-use super::protocol::{ControlRequest, REQUEST_MAX};
-use super::report::Report;
-use super::states::StateWord;
+use super::states::{StateWord, words};
 use latido_config::{FileSync, Uplink};
 use latido_messages::MessageTable;
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
-
-/// Seconds after start-up by which the companion `sync` should have reported.
-const FIRST_REPORT_S: u64 = 30;
 
 /// The settings of the companion `sync`. They contain secrets, so they are only sent over the
 /// control socket.
@@ -69,6 +64,12 @@ pub enum SyncRole {
     /// The group has no owner, or the owner is unreachable.
     Waits,
 }
+
+words!(SyncRole {
+    Sends => "sends",
+    Receives => "receives",
+    Waits => "waits",
+});
 
 /// The replication status of a group's files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -155,6 +156,12 @@ pub enum UplinkState {
     Unknown,
 }
 
+words!(UplinkState {
+    Up => "up",
+    Down => "down",
+    Unknown => "unknown",
+});
+
 /// The status of one uplink.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -174,71 +181,4 @@ pub struct UplinkReport {
     pub why: String,
     /// Seconds in this state.
     pub since_s: u64,
-}
-
-impl Report {
-    /// Whether this condition is bad only because a group's files have not been compared yet. That
-    /// affects placement, but should not trigger a notification.
-    pub fn awaits_comparison(&self, condition: &str) -> bool {
-        let mut groups = self.groups.iter().map(|group| &group.name);
-        groups.find(|group| FileSync::condition(group) == condition).is_some_and(|group| {
-            let sync = self.syncs.iter().find(|sync| sync.group == *group);
-            sync.map_or(self.uptime_s < FIRST_REPORT_S, |sync| sync.unverified)
-        })
-    }
-}
-
-impl ControlRequest {
-    /// Shrinks a companion's report to [`REQUEST_MAX`], by dropping its translations and then its
-    /// last problems.
-    #[must_use]
-    pub fn fitted(mut self) -> ControlRequest {
-        let fits = |it: &Self| serde_json::to_vec(it).is_ok_and(|line| line.len() < REQUEST_MAX);
-        while !fits(&self) {
-            let syncs = self.sync.as_mut().map(|sync| &mut sync.problems);
-            let problems = syncs.or(self.uplinks.as_mut().map(|uplinks| &mut uplinks.problems));
-            if !self.messages.is_empty() {
-                self.messages = MessageTable::default();
-            } else if problems.and_then(Vec::pop).is_none() && self.problems.pop().is_none() {
-                break;
-            }
-        }
-        self
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::Order;
-    use crate::report::GroupReport;
-    use latido_messages::msg;
-
-    #[test]
-    fn files_that_were_not_compared_since_a_restart_are_no_incident() {
-        let groups = vec![GroupReport { name: "web".into(), ..GroupReport::default() }];
-        let mut report = Report { groups, ..Report::default() };
-        assert!(report.awaits_comparison("data:web") && !report.awaits_comparison("uplink"));
-        report.uptime_s = FIRST_REPORT_S;
-        assert!(!report.awaits_comparison("data:web"), "the companion does not report");
-        for unverified in [true, false] {
-            let sync = SyncReport { group: "web".into(), unverified, ..SyncReport::default() };
-            report.syncs = vec![sync];
-            assert_eq!(report.awaits_comparison("data:web"), unverified);
-        }
-    }
-
-    #[test]
-    fn a_long_report_fits_into_a_request() {
-        for (count, translated, left) in [(2, true, 2), (6, false, 6), (20, false, 8)] {
-            let mut request = ControlRequest::of(Order::Report);
-            let problem = |label: usize| msg!(labelled, label, text = "x".repeat(4000));
-            let problems = request.messages.add_all(&Vec::from_iter((0..count).map(problem)));
-            request.sync = Some(SyncReport { problems, ..SyncReport::default() });
-            let request = request.fitted();
-            assert!(serde_json::to_vec(&request).expect("JSON").len() < REQUEST_MAX);
-            assert_eq!(!request.messages.is_empty(), translated);
-            assert_eq!(request.sync.expect("a report").problems.len(), left);
-        }
-    }
 }

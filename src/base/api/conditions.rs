@@ -1,6 +1,6 @@
 //! Conditions: named facts about this node that groups can depend on, reported by a check, a
 //! script, cron or an external monitoring system.
-use super::states::StateWord;
+use super::states::{StateWord, words};
 use serde::{Deserialize, Serialize};
 
 /// The state of a condition.
@@ -13,6 +13,12 @@ pub enum Quality {
     /// It was never reported, or its reporter is gone. This does not affect placement.
     Unknown,
 }
+
+words!(Quality {
+    Good => "good",
+    Bad => "bad",
+    Unknown => "unknown",
+});
 
 /// A condition in a report.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

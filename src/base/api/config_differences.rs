@@ -1,24 +1,11 @@
 //! The differences between this node's configuration and another's, and the problems they cause.
 use super::report::{GroupReport, NodeReport, Report};
 use super::states::StateWord;
+pub use crate::report::DifferenceReport;
 use latido_config::{Cost, group_setting, reported_resources};
 use latido_core::Rule;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
-
-/// A setting that differs in another node's configuration.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct DifferenceReport {
-    /// The setting, such as `dead (deadtime)` or `resources of group web`.
-    pub what: String,
-    /// Its value on the reporting node; `None` if it is missing there.
-    pub here: Option<String>,
-    /// Its value on the other node.
-    pub there: Option<String>,
-    /// What the difference affects: nodes, rule, times, references, group or nothing.
-    pub effect: StateWord<Cost>,
-}
 
 /// The problems caused by differences in the configuration of `node`.
 pub fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {

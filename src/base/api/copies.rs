@@ -2,43 +2,13 @@
 use super::companions::SyncRole;
 use super::report::{GroupReport, Report};
 use super::states::StateWord;
+pub use crate::report::CopyReport;
+use latido_config::FileSync;
 use latido_core::generation::Relation;
 use latido_core::io::Phase;
 use latido_core::replica::Integrity;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
-
-/// The last known state of one node's copy of a group's files.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct CopyReport {
-    /// The node that has the copy.
-    pub node: String,
-    /// The copy's integrity: complete, altered, damaged, partial, foreign or empty.
-    pub state: StateWord<Integrity>,
-    /// equal, older, newer, diverged or unrelated, compared with the reporting node's copy.
-    pub relation: StateWord<Relation>,
-    /// Whether the group is barred from starting on this copy.
-    pub barred: bool,
-    /// The node whose better copy is the reason for `barred`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub better: Option<String>,
-    /// Whether its node has evidence that no other node has written alone.
-    pub sure: bool,
-    /// Whether another node has, or once had, a complete copy.
-    pub replicated: bool,
-    /// Its node gave up the group without transferring all its files.
-    pub yields: bool,
-    /// Whether the node has unreviewed conflict copies.
-    pub conflicts: bool,
-    /// Whether the node is copying files in preparation for a switchover.
-    pub copying: bool,
-    /// The number of switchovers that the node has cancelled, modulo 256.
-    pub refusals: u8,
-    /// How many times an administrator has chosen this copy or one of its ancestors, or it was
-    /// defended against one that went back in time.
-    pub decisions: u16,
-}
 
 impl GroupReport {
     /// Returns the copy of the group's files on `node`.
@@ -127,4 +97,39 @@ pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
         problems.push(msg!(copies_unsure_serves, name, me, away));
     }
     problems
+}
+
+/// Seconds after start-up by which the companion `sync` should have reported.
+const FIRST_REPORT_S: u64 = 30;
+
+impl Report {
+    /// Whether this condition is bad only because a group's files have not been compared yet. That
+    /// affects placement, but should not trigger a notification.
+    pub fn awaits_comparison(&self, condition: &str) -> bool {
+        let mut groups = self.groups.iter().map(|group| &group.name);
+        groups.find(|group| FileSync::condition(group) == condition).is_some_and(|group| {
+            let sync = self.syncs.iter().find(|sync| sync.group == *group);
+            sync.map_or(self.uptime_s < FIRST_REPORT_S, |sync| sync.unverified)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::SyncReport;
+
+    #[test]
+    fn files_that_were_not_compared_since_a_restart_are_no_incident() {
+        let groups = vec![GroupReport { name: "web".into(), ..GroupReport::default() }];
+        let mut report = Report { groups, ..Report::default() };
+        assert!(report.awaits_comparison("data:web") && !report.awaits_comparison("uplink"));
+        report.uptime_s = FIRST_REPORT_S;
+        assert!(!report.awaits_comparison("data:web"), "the companion does not report");
+        for unverified in [true, false] {
+            let sync = SyncReport { group: "web".into(), unverified, ..SyncReport::default() };
+            report.syncs = vec![sync];
+            assert_eq!(report.awaits_comparison("data:web"), unverified);
+        }
+    }
 }

@@ -2,6 +2,7 @@
 //!
 //! [`candidates`] orders the hosts, [`dial`] races them, and [`PathInUse`] says when a lasting
 //! connection should be made again.
+pub use crate::report::PeerPath;
 use crate::report::Report;
 use crate::states::StateWord;
 use latido_core::io::LinkState;
@@ -20,22 +21,6 @@ const HEAD_START: Duration = Duration::from_millis(250);
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(2500);
 /// Enough for `getaddrinfo` and a handshake.
 const STACK: usize = 512 << 10;
-
-/// A peer's IP address on one link.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct PeerPath {
-    /// The link's name.
-    pub link: String,
-    /// The link's interface on the reporting node.
-    pub interface: String,
-    /// `192.168.0.11`, or `fe80::1%2` for a scoped address.
-    pub address: String,
-    /// The state of the heartbeats on the link: down, one-way or up.
-    pub state: StateWord<LinkState>,
-    /// Whether the link is a direct cable.
-    pub direct: bool,
-}
 
 impl PeerPath {
     /// Whether heartbeats pass in both directions.

@@ -1,58 +1,11 @@
 //! Fencing on the control socket: `fence`, `confirm-dead` and the fence devices in `status`.
 use super::report::{NodeReport, Report};
 use super::states::{Mismatch, PowerState, SelfTest, StateWord};
+pub use crate::report::{DeviceReport, FenceReport, LastReport};
 use latido_core::Rule;
 use latido_core::io::{self, Proof};
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
-
-/// The fencing state of one node.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct FenceReport {
-    /// The node's fence devices, in the order in which they are tried.
-    pub devices: Vec<DeviceReport>,
-    /// Whether the node is being fenced.
-    pub under_way: bool,
-    /// Proof that the node runs nothing: `fence`, `goodbye` or `word` (from an administrator).
-    pub proof: Option<StateWord<Proof>>,
-    /// The node has been seen since this machine booted, so it may be fenced automatically.
-    pub seen: bool,
-    /// Number of fence operations finished since the engine started.
-    pub count: u32,
-    /// The latest fence operation.
-    pub last: Option<LastReport>,
-}
-
-/// The state of one fence device.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct DeviceReport {
-    /// Display name.
-    pub name: String,
-    /// Its latest self-test: pending, passed or failed.
-    pub test: StateWord<SelfTest>,
-    /// Why the self-test failed.
-    pub error: Option<String>,
-    /// Time since the latest self-test.
-    pub tested_ago_ms: Option<u64>,
-    /// The node's power state, if the device reports it: on or off.
-    pub power: Option<StateWord<PowerState>>,
-}
-
-/// The result of a fence operation.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct LastReport {
-    /// Milliseconds since the fencing attempt ended.
-    pub ago_ms: u64,
-    /// The node was confirmed to be off.
-    pub confirmed: bool,
-    /// The device that confirmed the power-off, or the error of the last device tried.
-    pub text: String,
-    /// Why the node could not be powered on again.
-    pub stays_off: Option<String>,
-}
 
 impl FenceReport {
     /// Whether any of the node's fence devices passed its latest self-test.

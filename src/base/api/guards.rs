@@ -1,51 +1,14 @@
 //! Reference hosts, and takeovers held back under `assume-dead`, for `latido status`.
 use super::report::{GroupReport, NodeReport, Report};
 use super::states::Mismatch;
+pub use crate::report::ReferenceReport;
+pub use crate::report::{HeldBack, LifeSign};
 use crate::span_message;
 use latido_core::Rule;
 use latido_core::time::Duration;
 use latido_messages::{Message, ids, msg};
 use serde::{Deserialize, Serialize};
 use std::fmt;
-
-/// The state of one reference host or group of hosts.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct ReferenceReport {
-    /// The reference's host or hosts, such as `192.168.0.2 or 192.168.0.3`.
-    pub name: String,
-    /// Whether it answers; `None` if that is not known yet.
-    pub reached: Option<bool>,
-    /// Milliseconds since `reached` last changed.
-    pub since_ms: Option<u64>,
-    /// The round-trip time of the last reply, in microseconds.
-    pub rtt_us: Option<u64>,
-    /// Why it is unreachable, if known.
-    pub why: Option<String>,
-    /// Whether it is one of the two nodes, and so proves nothing when the peer is silent.
-    pub node: bool,
-}
-
-/// Why a group is not taken over from a silent node. Only the text is serialized.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "String", into = "String")]
-pub struct HeldBack {
-    /// The evidence that the node may be alive; `None` if this release does not know the message.
-    pub sign: Option<LifeSign>,
-    /// The reason, as a sentence.
-    pub text: String,
-}
-
-/// The reason why this node does not assume that a silent peer is dead.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LifeSign {
-    /// The peer's machine still responds on its addresses.
-    Answers,
-    /// The peer's heartbeat wire is still toggling.
-    Beats,
-    /// This node reaches fewer references than the peer did, so its own network is at fault.
-    OwnNetwork,
-}
 
 impl HeldBack {
     /// Derives the sign from the message's id.

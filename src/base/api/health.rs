@@ -2,58 +2,13 @@
 use super::report::{GroupReport, Report};
 use super::states::StateWord;
 use super::{Names, span_message};
+pub use crate::report::HealthReport;
 use latido_core::health::HealthReason;
 pub use latido_core::health::HealthState;
 use latido_core::id::{GroupId, NodeId};
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
-
-/// Whether a group's clients are served. Connected nodes report the same health.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct HealthReport {
-    /// The group's health: serving, starting, failing, down, stopped or unknown.
-    pub state: StateWord<HealthState>,
-    /// Why the group is not serving, as a keyword. See docs/health.md.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub reason: String,
-    /// The reason as a phrase, without the group's name: `nginx fails its check on pi`.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub why: String,
-    /// Seconds since the outage began, or since the group started serving.
-    pub since_s: u64,
-    /// The outage is planned: a switchover, a stop or a manual restart.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub planned: bool,
-    /// The standbys that get the group only in a takeover.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub not_ready: Vec<String>,
-    /// The nodes whose checks from outside have never passed.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub unconfirmed_by: Vec<String>,
-    /// The standbys that can repeat its checks from outside.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub checked_by: Vec<String>,
-    /// The standbys whose checks from outside pass for the present owner.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub confirmed_by: Vec<String>,
-    /// The nodes in its `prefer`, each with its handicaps: docs/placement.md.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub ranking: Vec<crate::placement::NodeRank>,
-    /// The node to which an order is moving it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ordered: Option<String>,
-    /// The node to which a drill is moving it, or on which it keeps it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub drill: Option<String>,
-    /// Warnings that do not count as problems, because clients may still be served.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
-    /// Its volumes, as this node sees them.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub volumes: Vec<crate::volumes::VolumeReport>,
-}
 
 impl HealthReport {
     /// Whether the report omits the state.

@@ -1,29 +1,10 @@
 //! A group's ranking in a report: why it is on one node and not on the others (docs/placement.md).
 use crate::report::GroupReport;
+pub use crate::report::NodeRank;
 use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::ranking::WhyNot;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
-
-/// One node of a group's `prefer`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct NodeRank {
-    /// The node's name.
-    pub node: String,
-    /// The reasons against running the group there, the heaviest first.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub handicaps: Vec<String>,
-    /// The one reason why the group is not there, while another node has it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub why_not: Option<String>,
-    /// Why an order to send the group there would be refused.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub objection: Option<String>,
-    /// Its version, if that differs from the reporting node's.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub other_version: Option<String>,
-}
 
 impl NodeRank {
     /// Its heaviest handicap among these.

@@ -4,7 +4,7 @@ use super::companions::{SyncReport, UplinksReport};
 use super::watched::WatchesReport;
 use crate::Names;
 use crate::history::Record;
-use crate::problems::ProblemRow;
+use crate::report::ProblemRow;
 use latido_core::id::{GroupId, GroupSet};
 use latido_core::io::{Command, Refusal};
 use latido_messages::{Message, MessageTable, msg};
@@ -458,6 +458,25 @@ pub fn refusal(refusal: Refusal, names: &Names) -> ControlReply {
     }
 }
 
+impl ControlRequest {
+    /// Shrinks a companion's report to [`REQUEST_MAX`], by dropping its translations and then its
+    /// last problems.
+    #[must_use]
+    pub fn fitted(mut self) -> ControlRequest {
+        let fits = |it: &Self| serde_json::to_vec(it).is_ok_and(|line| line.len() < REQUEST_MAX);
+        while !fits(&self) {
+            let syncs = self.sync.as_mut().map(|sync| &mut sync.problems);
+            let problems = syncs.or(self.uplinks.as_mut().map(|uplinks| &mut uplinks.problems));
+            if !self.messages.is_empty() {
+                self.messages = MessageTable::default();
+            } else if problems.and_then(Vec::pop).is_none() && self.problems.pop().is_none() {
+                break;
+            }
+        }
+        self
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -518,5 +537,19 @@ mod tests {
     #[test]
     fn clients_recognise_the_refusal_of_a_full_server() {
         assert_eq!(msg!(refusal_too_many), TOO_MANY);
+    }
+
+    #[test]
+    fn a_long_report_fits_into_a_request() {
+        for (count, translated, left) in [(2, true, 2), (6, false, 6), (20, false, 8)] {
+            let mut request = ControlRequest::of(Order::Report);
+            let problem = |label: usize| msg!(labelled, label, text = "x".repeat(4000));
+            let problems = request.messages.add_all(&Vec::from_iter((0..count).map(problem)));
+            request.sync = Some(SyncReport { problems, ..SyncReport::default() });
+            let request = request.fitted();
+            assert!(serde_json::to_vec(&request).expect("JSON").len() < REQUEST_MAX);
+            assert_eq!(!request.messages.is_empty(), translated);
+            assert_eq!(request.sync.expect("a report").problems.len(), left);
+        }
     }
 }

@@ -2,10 +2,6 @@
 //!
 //! A report may come from another release. An unknown word is preserved and displayed, and equals
 //! no known state.
-use super::balance::RealServerState;
-use super::companions::{SyncRole, UplinkState};
-use super::conditions::Quality;
-use super::watched::ServiceHealth;
 use crate::{Level, SilenceCause};
 use latido_config::Cost;
 use latido_core::Rule;
@@ -202,7 +198,7 @@ pub enum ResourceState {
 /// method supplies them.
 macro_rules! words {
     ($type:ident { $($state:ident),+ $(,)? }) => {
-        impl Worded for $type {
+        impl $crate::states::Worded for $type {
             const ALL: &'static [$type] = &[$($type::$state),+];
 
             fn word(self) -> &'static str {
@@ -213,7 +209,7 @@ macro_rules! words {
         }
     };
     ($type:ident { $($state:ident => $word:literal),+ $(,)? }) => {
-        impl Worded for $type {
+        impl $crate::states::Worded for $type {
             const ALL: &'static [$type] = &[$($type::$state),+];
 
             fn word(self) -> &'static str {
@@ -224,6 +220,7 @@ macro_rules! words {
         }
     };
 }
+pub(crate) use words;
 
 words!(NodeState {
     Unknown => "unknown",
@@ -232,14 +229,6 @@ words!(NodeState {
     Late => "late",
     Dead => "dead",
     Left => "left",
-});
-words!(RealServerState {
-    Up => "up",
-    Down => "down",
-    Unchecked => "unchecked",
-    Drained => "drained",
-    Removed => "removed",
-    Fallback => "fallback",
 });
 words!(LinkState {
     Down => "down",
@@ -312,11 +301,6 @@ words!(ResourceState {
     Stray => "stray",
     Unpromoted => "unpromoted",
 });
-words!(Quality {
-    Good => "good",
-    Bad => "bad",
-    Unknown => "unknown",
-});
 words!(Integrity {
     Empty => "empty",
     Foreign => "foreign",
@@ -332,26 +316,10 @@ words!(Relation {
     Diverged => "diverged",
     Unrelated => "unrelated",
 });
-words!(SyncRole {
-    Sends => "sends",
-    Receives => "receives",
-    Waits => "waits",
-});
-words!(UplinkState {
-    Up => "up",
-    Down => "down",
-    Unknown => "unknown",
-});
-words!(ServiceHealth {
-    Healthy => "well",
-    Failing => "failing",
-    Untested => "untested",
-    Unknown => "unknown",
-});
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{Quality, SyncRole, UplinkState, balance::RealServerState, watched::ServiceHealth};
 
     #[test]
     fn a_state_is_one_word_and_a_strange_one_is_kept() {

@@ -1,45 +1,8 @@
 //! The trials of a group on its standbys, and the ports that judge a move: docs/drills.md.
 use crate::report::GroupReport;
+pub use crate::report::{NodeTrial, PortsReport, TrialDoubt};
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
-
-/// What a node of a group's `prefer` has shown.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct NodeTrial {
-    /// The node's name.
-    pub node: String,
-    /// It has served the group since its last boot, with the configuration, files, packages and
-    /// images that it has now. False if it is not heard.
-    pub tried: bool,
-    /// What else is known against a takeover.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub doubt: Option<TrialDoubt>,
-    /// When it last began to serve the group, in seconds since 1970 by its own clock.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub served_at: Option<u64>,
-    /// Why the last drill failed there, unless it has served the group since.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub drill_failure: Option<String>,
-    /// The node that ran that drill, and notifies of it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub drilled_by: Option<String>,
-}
-
-/// Why a node that has served a group is not said to take it over.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum TrialDoubt {
-    /// No check and no port could judge it.
-    OnlyStarted,
-    /// It has booted since.
-    BeforeBoot,
-    /// Its machine lacks something that the group uses on the owner's.
-    Differs,
-    /// One of a later release.
-    #[serde(other)]
-    Other,
-}
 
 impl NodeTrial {
     /// How far the node is from being known to take over, and the word for that in messages.
@@ -56,17 +19,6 @@ impl NodeTrial {
     pub fn is_broken(&self) -> bool {
         self.drill_failure.is_some() || self.doubt == Some(TrialDoubt::Differs)
     }
-}
-
-/// The TCP ports on a group's floating addresses that every owner must answer on.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct PortsReport {
-    /// Each as `address:port`.
-    pub learnt: Vec<String>,
-    /// The group has moved, and they have not all answered yet.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub awaited: bool,
 }
 
 impl PortsReport {

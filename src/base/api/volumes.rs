@@ -1,53 +1,8 @@
 //! The state of a volume in a report (docs/volumes.md).
 use crate::report::Report;
+pub use crate::report::{VolumeReport, VolumeState};
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
-
-/// A volume, as one node sees it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-#[non_exhaustive]
-pub struct VolumeReport {
-    /// The volume's name.
-    pub name: String,
-    /// The state of its copies.
-    pub state: VolumeState,
-    /// The size of its file system; only where it is mounted.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub size_bytes: Option<u64>,
-    /// The free space in it; only where it is mounted.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub free_bytes: Option<u64>,
-    /// What a running resync still has to compare.
-    pub behind_bytes: u64,
-    /// Its replication passes only in IPsec's ESP.
-    pub encrypted: bool,
-    /// What needs attention, each with its fix. The reason for a missing copy comes first.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub problems: Vec<String>,
-}
-
-/// The state of a volume's two copies.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum VolumeState {
-    /// Both have every write.
-    InSync,
-    /// One is being brought up to date.
-    Syncing,
-    /// The peer is not connected, or a disk has failed.
-    OneCopy,
-    /// They are connected, but neither is known to be current.
-    NoCurrentCopy,
-    /// Both have writes that the other lacks.
-    SplitBrain,
-    /// It is not created or not attached on this node.
-    Down,
-    /// There is no current information.
-    #[default]
-    #[serde(other)]
-    Unknown,
-}
 
 impl VolumeReport {
     /// A volume in an unknown state.

@@ -1,44 +1,12 @@
 //! The watchdog section of `status`, and the watchdog test.
 use super::report::Report;
 use super::states::{StateWord, WatchdogKind};
+pub use crate::report::WatchdogReport;
 use crate::span_message;
 use latido_core::time::Duration;
 use latido_messages::{Message, MessageTable, msg};
 use latido_platform::watchdog::{Applies, WatchdogStatus};
 use serde::{Deserialize, Serialize};
-
-/// The watchdog, which resets this machine when the engine stops feeding it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct WatchdogReport {
-    /// The kind in use: none, device, software, manager or reboot (ordered by trust).
-    pub kind: StateWord<WatchdogKind>,
-    /// The watchdog device.
-    pub device: Option<String>,
-    /// The identity that the device reports.
-    pub identity: Option<String>,
-    /// Longest time this machine can keep running after the last feed. Leases rely on this bound.
-    pub bound_ms: Option<u64>,
-    /// The timeout that the device reports.
-    pub timeout_ms: Option<u64>,
-    /// The time measured by the last `latido watchdog test`.
-    pub measured_ms: Option<u64>,
-    /// How long before the reset the kernel is warned.
-    pub pretimeout_ms: Option<u64>,
-    /// Whether the watchdog can be disarmed.
-    pub stoppable: bool,
-    /// The device reports that it caused the last reboot.
-    pub bitten: bool,
-    /// Feeding is suspended for a test.
-    pub held_back: bool,
-    /// Why the last feed failed.
-    pub error: Option<String>,
-    /// Why a better kind is not in use, and any deviations from the configuration.
-    pub remarks: Vec<String>,
-    /// The service manager kills and restarts an engine that is unresponsive for this long
-    /// (`WatchdogSec=`). This does not reset the machine, so nothing relies on it.
-    pub restarts_after_ms: Option<u64>,
-}
 
 impl WatchdogReport {
     /// Creates a report from the watchdog's current status.

@@ -1,6 +1,6 @@
 //! Watched services: the settings of the `monitor` companion, its reports to the engine, and
 //! queries from commands and the status page.
-use super::states::StateWord;
+use super::states::{StateWord, words};
 use latido_messages::Message;
 use latido_messages::MessageTable;
 use latido_messages::msg;
@@ -126,6 +126,13 @@ pub enum ServiceHealth {
     /// The check cannot be run.
     Unknown,
 }
+
+words!(ServiceHealth {
+    Healthy => "well",
+    Failing => "failing",
+    Untested => "untested",
+    Unknown => "unknown",
+});
 
 /// The state of one watched service.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,41 +1,12 @@
 //! The problems of one node, and their rows in a report.
 use super::{ProblemEvidence, ProblemKind, ProblemSeverity, derive, full_sentence};
 use crate::report::{NodeReport, Report};
+pub use crate::report::{ProblemRow, ProblemState};
 use latido_messages::{Message, MessageTable};
 use serde::{Deserialize, Serialize};
 
 /// Seconds after the engine's start in which the peers have not said everything yet.
 const PEERS_KNOWN_AFTER: u64 = 60;
-
-/// Whether a problem is there. One that is known not to be has no row.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum ProblemState {
-    /// It is there.
-    #[default]
-    Bad,
-    /// It has not been measured, or cannot be now. That is neither an alarm nor an all-clear.
-    #[serde(other)]
-    Unknown,
-}
-
-/// A problem in `latido status --json`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct ProblemRow {
-    /// The code of its kind: docs/troubleshooting.md.
-    pub code: String,
-    /// What it is about, such as a group or a node. Empty for the reporting node itself.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub subject: String,
-    /// Whether it is there.
-    pub state: ProblemState,
-    /// How much it matters: critical, warning or notice.
-    pub severity: String,
-    /// The problem and its fix.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub text: String,
-}
 
 /// A problem as one node sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]

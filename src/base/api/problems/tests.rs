@@ -1,6 +1,7 @@
 //! Tests of the problems in a report.
 use super::*;
 use crate::guards::ReferenceReport;
+use crate::report::GroupReport;
 use crate::report::LinkReport;
 use latido_messages::{Language, ids};
 

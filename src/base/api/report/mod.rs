@@ -1,20 +1,24 @@
 //! The output of `latido status --json`: the full status, with names instead of numeric ids.
 //!
 //! Within a `schema` version, documented fields stay. Readers ignore unknown fields.
-use super::fence::FenceReport;
-use super::guards::{HeldBack, ReferenceReport};
-use super::health::HealthReport;
+mod group_parts;
+mod node_parts;
+
 pub use super::quorum::Quorum;
 use super::states::{Mismatch, ResourceState, StateWord};
-use super::trials::{NodeTrial, PortsReport};
-pub use super::watchdog::WatchdogReport;
 use super::witness_board::BoardReport;
-use super::{
-    ConditionReport, DifferenceReport, LinesReport, RivalReport, SyncReport, UplinksReport,
-};
+use super::{ConditionReport, LinesReport, SyncReport, UplinksReport};
 use crate::{Level, SilenceCause};
+pub use group_parts::{
+    CopyReport, HealthReport, HeldBack, LifeSign, NodeRank, NodeTrial, PortsReport, RivalReport,
+    TrialDoubt, VolumeReport, VolumeState,
+};
 use latido_core::io::{LinkState, NodeState, Phase};
 use latido_messages::MessageTable;
+pub use node_parts::{
+    DeviceReport, DifferenceReport, FenceReport, LastReport, PeerPath, ProblemRow, ProblemState,
+    ReferenceReport, WatchdogReport,
+};
 use serde::{Deserialize, Serialize};
 
 /// The version of this format.
@@ -48,7 +52,7 @@ pub struct Report {
     /// The same with their codes, and the problems that are unknown. `None` until
     /// [`complete`](crate::problems::complete) has filled it in.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub problem_rows: Option<Vec<crate::problems::ProblemRow>>,
+    pub problem_rows: Option<Vec<ProblemRow>>,
     /// Whether this node may claim groups: `initial dead` has elapsed, or all nodes have been seen.
     pub ready: bool,
     /// This node is cut off: it hears no other node, and the fault is on its own side.
@@ -196,10 +200,10 @@ pub struct NodeReport {
     pub address: Option<String>,
     /// The node's IP address on each link that has one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub paths: Vec<crate::dial::PeerPath>,
+    pub paths: Vec<PeerPath>,
     /// The problems that a peer reports of itself, if the web companions are in contact.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub problem_rows: Vec<crate::problems::ProblemRow>,
+    pub problem_rows: Vec<ProblemRow>,
 }
 
 impl NodeReport {
@@ -338,7 +342,7 @@ pub struct GroupReport {
     pub obstacles: Vec<String>,
     /// With `[[sync]]`: each node's copy of the group's files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub copies: Vec<super::CopyReport>,
+    pub copies: Vec<CopyReport>,
     /// The availability target as a fraction, such as 0.999.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub objective: Option<f64>,
