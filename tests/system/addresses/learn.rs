@@ -1,5 +1,5 @@
 //! Tests that a neighbour that ignores announcements still reaches the new owner.
-use super::scene::{Pair, Setup};
+use super::scene::{Cluster, Setup};
 use latido_lab::wait;
 use std::time::Duration;
 
@@ -17,17 +17,17 @@ const REACHABLE_TIME: (&str, &str) = ("ipv4/neigh/eth0/base_reachable_time_ms", 
 /// After a power cut, the time from when the new owner adds the address until it answers the
 /// client.
 pub(crate) fn outage(keys: &'static str, patience: Duration) -> Option<Duration> {
-    let pair = Pair::running(Setup { keys, ..Setup::default() });
+    let pair = Cluster::running(Setup { keys, ..Setup::default() });
     pair.set_client(&DEAF);
     pair.set_client(&[REACHABLE_TIME]);
     pair.answered_by("pi");
     pair.cut_power("pi");
     let taken = pair.wait("the other node to have the address", || {
-        let all = pair.lab.ownership().of(pair.address);
+        let all = pair.lab.ownership().of(pair.setup.address());
         all.iter().find(|one| one.node == "laptop").map(|one| one.from)
     });
     let answered = wait::until(patience, "an answer", || {
-        let answers = pair.client.answers(taken, std::time::Instant::now());
+        let answers = pair.client().answers(taken, std::time::Instant::now());
         answers.iter().find(|one| one.server == "laptop").map(|one| one.at)
     });
     if keys.contains("neighbours") {

@@ -1,5 +1,5 @@
 //! Tests with another machine that claims the address.
-use super::scene::{CLIENT_V6, Pair, Setup};
+use super::scene::{CLIENT_V6, Cluster, Setup};
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{
     EthernetAddress, EthernetFrame, EthernetProtocol, EthernetRepr, Icmpv6Packet, Icmpv6Repr,
@@ -57,13 +57,13 @@ fn claim(address: IpAddr) -> Vec<u8> {
 
 /// Claims the address ten times a second for two seconds. Returns how many lines the owner logged
 /// about it, and how often it defended the address.
-fn contest(pair: &Pair) -> (usize, usize) {
+fn contest(pair: &Cluster) -> (usize, usize) {
     // Announcements after a takeover follow a fixed schedule that ends after five seconds.
     std::thread::sleep(Duration::from_millis(5_500));
     let (from, listener, mac) = (pair.end_of_log("pi"), pair.listen(), pair.mac("pi"));
     let begin = Instant::now();
     while begin.elapsed() < Duration::from_secs(2) {
-        pair.send(claim(pair.address));
+        pair.send(claim(pair.setup.address()));
         std::thread::sleep(Duration::from_millis(100));
     }
     pair.logged("pi", from, &[CLAIM, "the peer is reachable"]);
@@ -73,7 +73,7 @@ fn contest(pair: &Pair) -> (usize, usize) {
 
 #[test]
 fn an_address_conflict_is_reported_and_defended_within_rfc_5227_limits() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let (lines, defended) = contest(&pair);
     assert_eq!(lines, 1, "one line in ten seconds");
     // An announcement is a request and a reply; the owner's kernel may also query the client.
@@ -82,7 +82,7 @@ fn an_address_conflict_is_reported_and_defended_within_rfc_5227_limits() {
     let from = pair.end_of_log("pi");
     pair.logged("pi", from, &[CLAIM, "more times since the last report"]);
     pair.answered_by("pi");
-    assert_eq!(pair.holders(pair.address), ["pi"], "it stays");
+    assert_eq!(pair.scene.holders(pair.setup.address()), ["pi"], "it stays");
     pair.wait_status("pi", "it is told", |status| {
         let problems = status["problems"].to_string();
         let words = "another machine is also using 10.77.0.100 of web: 02:be:ef:00:00:66 on eth0";
@@ -92,7 +92,7 @@ fn an_address_conflict_is_reported_and_defended_within_rfc_5227_limits() {
 
 #[test]
 fn an_ipv6_address_conflict_is_reported_and_defended() {
-    let pair = Pair::running(Setup { v6: true, ..Setup::default() });
+    let pair = Cluster::running(Setup { v6: true, ..Setup::default() });
     let (lines, defended) = contest(&pair);
     assert_eq!(lines, 1, "one line in ten seconds");
     assert!(defended >= 1, "it was advertised again");
@@ -101,7 +101,7 @@ fn an_ipv6_address_conflict_is_reported_and_defended() {
 
 #[test]
 fn reannounce_repeats_the_announcements() {
-    let pair = Pair::running(Setup { keys: ", reannounce = \"1s\"", ..Setup::default() });
+    let pair = Cluster::running(Setup { keys: ", reannounce = \"1s\"", ..Setup::default() });
     let (listener, mac) = (pair.listen(), pair.mac("pi"));
     let mut heard = 0;
     // A takeover sends four pairs of frames; any others come from `reannounce`.

@@ -1,14 +1,14 @@
 //! A pair that serves one address, and a client of it.
-use crate::world::{Config, GROUP, Link, Scene, SceneBuilder, VIRTUAL, deref_to_scene};
+use crate::world::{Config, GROUP, Link, SceneBuilder, VIRTUAL};
 use latido_lab::CLIENT;
-use latido_lab::client::{LabClient, Probe};
+use latido_lab::client::Probe;
 use latido_platform::neighbour::{AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, holder};
 use latido_platform::netlink::{IfAddress, Interface, NetlinkSocket};
 use latido_platform::packet;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 pub(crate) const VIRTUAL_V6: IpAddr = IpAddr::V6(Ipv6Addr::new(0xfd00, 0x77, 0, 0, 0, 0, 0, 0x100));
 pub(crate) const CLIENT_V6: Ipv6Addr = Ipv6Addr::new(0xfd00, 0x77, 0, 0, 0, 0, 0, 3);
@@ -22,18 +22,17 @@ pub(crate) struct Setup {
     pub(crate) keys: &'static str,
 }
 
-/// A pair in which `pi` owns the group, with a client.
-pub(crate) struct Pair {
-    // Declared first, so that requests stop before the nodes are removed.
-    pub(crate) client: LabClient,
-    scene: Scene,
-    pub(crate) address: IpAddr,
+impl Setup {
+    pub(crate) fn address(self) -> IpAddr {
+        if self.v6 { VIRTUAL_V6 } else { VIRTUAL }
+    }
 }
 
-deref_to_scene!(Pair);
+/// A pair in which `pi` owns the group, with a client.
+pub(crate) type Cluster = crate::world::Cluster<Setup>;
 
-impl Pair {
-    pub(crate) fn running(setup: Setup) -> Pair {
+impl Cluster {
+    pub(crate) fn running(setup: Setup) -> Cluster {
         let mut builder = SceneBuilder::pair();
         let machines = builder.plan.nodes.iter_mut().chain(&mut builder.plan.clients);
         for (number, machine) in (1..).zip(machines) {
@@ -41,7 +40,7 @@ impl Pair {
             machine.ports[0].addresses.push((own.into(), 64));
         }
         let scene = builder.build();
-        let (address, bits) = if setup.v6 { (VIRTUAL_V6, 64) } else { (VIRTUAL, 24) };
+        let (address, bits) = (setup.address(), if setup.v6 { 64 } else { 24 });
         scene.serve(address);
         let head = Config {
             timing: "interval=50ms dead=600ms initial_dead=10s",
@@ -55,19 +54,15 @@ impl Pair {
             setup.keys
         ));
         scene.start_and_settle();
-        let client = scene.client(Probe::Udp, address);
-        let pair = Pair { client, scene, address };
+        let mut pair = Cluster::of(scene, setup);
+        pair.add_client(CLIENT, pair.scene.client(Probe::Udp, address));
         pair.answered_by("pi");
         pair
     }
 
-    pub(crate) fn answered_by(&self, node: &str) -> Instant {
-        self.scene.answered_by(&self.client, node)
-    }
-
     /// Every assignment of the address on a node.
     pub(crate) fn assignments(&self, node: &str) -> Vec<IfAddress> {
-        assignments(self, node, self.address)
+        assignments(self, node, self.setup.address())
     }
 
     /// A node's current network interfaces.
@@ -79,7 +74,7 @@ impl Pair {
     /// Starts a thread that deletes the address from a node at this interval.
     pub(crate) fn start_deleting(&self, node: &str, every: Duration) -> AddressDeleter {
         let (stop, stopped) = channel::<()>();
-        let address = self.address;
+        let address = self.setup.address();
         // The socket stays in the node's network namespace.
         let open = || NetlinkSocket::open().expect("netlink");
         let mut socket = self.node(node).inside(open).expect("it is on");
@@ -99,13 +94,13 @@ impl Pair {
 
     /// Starts capturing announcements of the address on the client's machine.
     pub(crate) fn listen(&self) -> Listener {
-        let v6 = self.address.is_ipv6();
+        let v6 = self.setup.address().is_ipv6();
         let open = move || {
             let index = eth0();
             let ethertype = if v6 { ETHERTYPE_IPV6 } else { ETHERTYPE_ARP };
             packet::PacketSocket::receiver(index, ethertype).expect("a packet socket")
         };
-        Listener { socket: self.lab.client(CLIENT).run(open), address: self.address }
+        Listener { socket: self.lab.client(CLIENT).run(open), address: self.setup.address() }
     }
 
     /// Sends a frame from the client's machine.
@@ -137,7 +132,7 @@ fn eth0() -> u32 {
     socket.link("eth0").expect("asked").expect("there").index
 }
 
-fn assignments(pair: &Pair, node: &str, wanted: IpAddr) -> Vec<IfAddress> {
+fn assignments(pair: &Cluster, node: &str, wanted: IpAddr) -> Vec<IfAddress> {
     let list = move || {
         let mut all = NetlinkSocket::open().expect("netlink").addresses().expect("a list");
         all.retain(|address| address.address == wanted);

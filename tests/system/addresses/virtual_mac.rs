@@ -1,5 +1,5 @@
 //! A virtual MAC address that moves with the floating address.
-use super::scene::{Pair, Setup};
+use super::scene::{Cluster, Setup};
 use crate::world::safety::Overlap;
 use latido_platform::bpf::{BpfDirection, attached};
 use latido_platform::netlink::Interface;
@@ -9,18 +9,18 @@ use std::time::{Duration, Instant};
 const KEYS: &str = ", virtual_mac = true";
 
 /// The interfaces that a node created for virtual MACs.
-fn virtual_mac_interfaces(pair: &Pair, node: &str) -> Vec<Interface> {
+fn virtual_mac_interfaces(pair: &Cluster, node: &str) -> Vec<Interface> {
     pair.links(node).into_iter().filter(is_ours).collect()
 }
 
-fn setting(pair: &Pair, node: &str, name: &'static str) -> String {
+fn setting(pair: &Cluster, node: &str, name: &'static str) -> String {
     let read = move || std::fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}"));
     pair.node(node).inside(read).unwrap().unwrap().trim().to_owned()
 }
 
 #[test]
 fn the_virtual_mac_alone_answers_arp_and_moves_with_the_address() {
-    let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
+    let pair = Cluster::running(Setup { keys: KEYS, ..Setup::default() });
     let [link] = &virtual_mac_interfaces(&pair, "pi")[..] else { panic!("one interface") };
     let mac = link.mac.unwrap();
     assert_eq!(mac[0], 0x02);
@@ -67,7 +67,7 @@ fn the_virtual_mac_alone_answers_arp_and_moves_with_the_address() {
 
 #[test]
 fn a_deleted_virtual_mac_is_recreated() {
-    let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
+    let pair = Cluster::running(Setup { keys: KEYS, ..Setup::default() });
     let before = virtual_mac_interfaces(&pair, "pi").remove(0);
     let from = pair.end_of_log("pi");
     let index = before.index;
@@ -80,12 +80,12 @@ fn a_deleted_virtual_mac_is_recreated() {
     pair.answered_by("pi");
     let after = virtual_mac_interfaces(&pair, "pi").remove(0);
     assert_eq!(after.mac, before.mac);
-    assert_eq!(pair.holders(pair.address), ["pi"]);
+    assert_eq!(pair.scene.holders(pair.setup.address()), ["pi"]);
 }
 
 #[test]
 fn the_next_daemon_removes_the_virtual_mac_of_a_killed_one() {
-    let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
+    let pair = Cluster::running(Setup { keys: KEYS, ..Setup::default() });
     pair.safety.set(Overlap::Silent);
     let daemon = pair.node("pi").daemon().unwrap();
     pair.node("pi").signal_family(daemon.pid, rustix::process::Signal::KILL);
@@ -102,7 +102,7 @@ fn the_next_daemon_removes_the_virtual_mac_of_a_killed_one() {
 
 #[test]
 fn an_ipv6_address_can_have_a_virtual_mac() {
-    let pair = Pair::running(Setup { keys: KEYS, v6: true });
+    let pair = Cluster::running(Setup { keys: KEYS, v6: true });
     let mac = virtual_mac_interfaces(&pair, "pi")[0].mac;
     pair.latido_ok("laptop", &["takeover", "--group", "web"]);
     pair.answered_by("laptop");
@@ -114,5 +114,5 @@ fn an_ipv6_address_can_have_a_virtual_mac() {
         all.iter().filter(|one| one.index == index).map(|one| one.address).collect::<Vec<_>>()
     };
     let there = pair.node("laptop").inside(list).unwrap();
-    assert_eq!(there, [pair.address], "and no other address");
+    assert_eq!(there, [pair.setup.address()], "and no other address");
 }

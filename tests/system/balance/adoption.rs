@@ -1,7 +1,7 @@
 //! A converted `virtual_server`, and the adoption of the table that keepalived leaves behind.
 //! User-mode Linux has no systemd here, so the test performs the steps of `latido adopt` itself.
 use super::client::assert_alive;
-use super::site::{Site, WEB, eventually, lan_servers};
+use super::site::{Cluster, WEB, eventually, lan_servers};
 use crate::world::{NODES, uml};
 use latido_core::id::GroupSet;
 use latido_node::run_dir::Adoption;
@@ -26,7 +26,7 @@ virtual_server 192.168.0.20 80 {
 #[test]
 fn connections_survive_and_a_failed_server_stays_out() {
     uml::inside(&[], || {
-        let site = Site::new(lan_servers());
+        let site = Cluster::new(lan_servers());
         for server in ["web1", "web2"] {
             site.sh(server, "latido balance real-server 192.168.0.20 --temporary");
         }

@@ -1,6 +1,6 @@
 //! Two machines that are both director and real server.
 use super::client::{assert_alive, counter, tally};
-use super::site::{Site, WEB, recipes};
+use super::site::{Cluster, WEB, recipes};
 use crate::world::{NODES, uml};
 use rustix::process::Signal;
 
@@ -10,7 +10,7 @@ const DNS: &str = "192.168.0.20:53";
 fn two_machines_are_director_and_server() {
     uml::inside(&[], || {
         scenes!(
-            Site::new(Vec::new()),
+            Cluster::new(Vec::new()),
             [
                 the_recipe,
                 a_switchover_keeps_the_connections_of_both,
@@ -25,7 +25,7 @@ fn two_machines_are_director_and_server() {
 /// Asserts that requests are served and that no packet loops, which would cause the ICMP error
 /// "time exceeded".
 #[track_caller]
-fn assert_served(site: &Site, expected: &str) {
+fn assert_served(site: &Cluster, expected: &str) {
     assert_eq!(site.requests(WEB, 40), expected);
     let flow = site.flow(DNS);
     assert_eq!(tally((0..40).map(|_| flow.ask())), expected);
@@ -34,7 +34,7 @@ fn assert_served(site: &Site, expected: &str) {
     }
 }
 
-fn the_recipe(site: &Site) {
+fn the_recipe(site: &Cluster) {
     site.configure("pi", recipes().block("## Two machines that are"));
     let checked = site.offline("pi", &["check"]);
     assert!(checked.contains("real-server 192.168.0.20"), "{checked}");
@@ -48,7 +48,7 @@ fn the_recipe(site: &Site) {
     assert_served(site, "laptop=20 pi=20");
 }
 
-fn a_switchover_keeps_the_connections_of_both(site: &Site) {
+fn a_switchover_keeps_the_connections_of_both(site: &Cluster) {
     // While any service remains, the old owner's IPVS keeps using its stale connection entries.
     site.ipvsadm("pi", "-A -t 10.0.0.11:9 -s rr");
     let open = site.open(WEB, 20);
@@ -63,7 +63,7 @@ fn a_switchover_keeps_the_connections_of_both(site: &Site) {
 }
 
 /// Only the daemon is frozen: the servers on that machine still pass their checks.
-fn nothing_bounces_while_the_old_owner_is_frozen(site: &Site) {
+fn nothing_bounces_while_the_old_owner_is_frozen(site: &Cluster) {
     let open = site.open(WEB, 20);
     site.synced("laptop", &open);
     let (pi, table) = (site.node("pi"), site.table("pi"));
@@ -80,7 +80,7 @@ fn nothing_bounces_while_the_old_owner_is_frozen(site: &Site) {
     assert_served(site, "laptop=20 pi=20");
 }
 
-fn a_frozen_standby_serves_as_the_last_resort(site: &Site) {
+fn a_frozen_standby_serves_as_the_last_resort(site: &Cluster) {
     let laptop = site.node("laptop");
     site.set_healthy("pi", false);
     laptop.signal_family(laptop.daemon().unwrap().pid, Signal::STOP);
@@ -91,7 +91,7 @@ fn a_frozen_standby_serves_as_the_last_resort(site: &Site) {
     site.all_up("pi");
 }
 
-fn a_power_cut_keeps_the_connections_of_the_survivor(site: &Site) {
+fn a_power_cut_keeps_the_connections_of_the_survivor(site: &Cluster) {
     let mut open = site.open(WEB, 20);
     open.retain(|it| it.server == "laptop");
     site.synced("laptop", &open);

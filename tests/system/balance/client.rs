@@ -1,5 +1,5 @@
 //! HTTP and DNS clients that report which real server answered.
-use super::site::{LIMIT, Site, eventually};
+use super::site::{Cluster, LIMIT, eventually};
 use crate::world::ms;
 use latido_lab::CLIENT;
 use socket2::{Domain, Socket, Type};
@@ -110,7 +110,7 @@ impl Flow {
     }
 }
 
-impl Site {
+impl Cluster {
     /// Opens connections one after the other, with one request on each.
     #[track_caller]
     pub(super) fn open(&self, to: &str, count: usize) -> Vec<Connection> {

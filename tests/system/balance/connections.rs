@@ -1,5 +1,5 @@
 //! Connections that are idle or half-closed, and connection sync that does not arrive.
-use super::site::{LIMIT, MANUAL_GROUP, Site, eventually, lan_servers, throughout, web_service};
+use super::site::{Cluster, LIMIT, MANUAL_GROUP, eventually, lan_servers, throughout, web_service};
 use crate::world::{NODES, ms, uml};
 use latido_lab::CLIENT;
 use std::io::Read;
@@ -10,7 +10,7 @@ fn no_connection_is_lost_without_notice() {
     uml::inside(&[], || {
         let ipvs = "[ipvs]\nsync = true\ntcp_timeout = '8h'\nudp_timeout = '9s'";
         scenes!(
-            Site::new(lan_servers())
+            Cluster::new(lan_servers())
                 .with_direct_routing(&(MANUAL_GROUP.to_owned() + &web_service(ipvs))),
             [
                 both_nodes_set_the_timeouts,
@@ -21,7 +21,7 @@ fn no_connection_is_lost_without_notice() {
     });
 }
 
-fn both_nodes_set_the_timeouts(site: &Site) {
+fn both_nodes_set_the_timeouts(site: &Cluster) {
     for node in NODES {
         eventually("the timeouts", true, || {
             site.ipvsadm(node, "-L --timeout").contains(": 28800 120 9")
@@ -29,7 +29,7 @@ fn both_nodes_set_the_timeouts(site: &Site) {
     }
 }
 
-fn both_nodes_report_sync_that_does_not_arrive(site: &Site) {
+fn both_nodes_report_sync_that_does_not_arrive(site: &Cluster) {
     let both_say = |text: &str| {
         for node in NODES {
             eventually(text, true, || site.latido(node, &["balance", "status"]).1.contains(text));
@@ -53,7 +53,7 @@ fn both_nodes_report_sync_that_does_not_arrive(site: &Site) {
     }
 }
 
-fn a_half_closed_download_delays_a_drain_and_survives_a_removal(site: &Site) {
+fn a_half_closed_download_delays_a_drain_and_survives_a_removal(site: &Cluster) {
     const SERVER: &str = "import socket, time
 client = socket.create_server(('', 9)).accept()[0]
 while client.send(b'x'): time.sleep(0.2)";

@@ -1,9 +1,9 @@
 //! Scenes of `latido balance drain` and `enable`.
 use super::client::assert_alive;
-use super::site::{Site, WEB, throughout};
+use super::site::{Cluster, WEB, throughout};
 use crate::world::ms;
 
-pub(super) fn mistakes_are_refused(site: &Site) {
+pub(super) fn mistakes_are_refused(site: &Cluster) {
     site.all_up("pi");
     let (code, text) = site.latido("pi", &["balance", "drain", "192.168.0.39"]);
     assert!(code == 1 && text.contains("192.168.0.39"), "{code}: {text}");
@@ -19,7 +19,7 @@ pub(super) fn mistakes_are_refused(site: &Site) {
     site.weights_are("pi", &["192.168.0.31=1", "192.168.0.32=1"]);
 }
 
-pub(super) fn a_drain_survives_a_takeover_and_reports_the_last_connection(site: &Site) {
+pub(super) fn a_drain_survives_a_takeover_and_reports_the_last_connection(site: &Cluster) {
     let mut open = site.open(WEB, 6);
     open.retain(|it| it.server == "web1");
     site.synced("laptop", &open);
@@ -44,7 +44,7 @@ pub(super) fn a_drain_survives_a_takeover_and_reports_the_last_connection(site: 
 }
 
 /// Expects `pi` to be off, with a saved drain of 192.168.0.31.
-pub(super) fn a_drain_reaches_a_node_that_was_off(site: &Site) {
+pub(super) fn a_drain_reaches_a_node_that_was_off(site: &Cluster) {
     site.command("laptop", "balance enable 192.168.0.31");
     let text = site.command("laptop", "balance drain 192.168.0.32 --no-wait");
     assert!(text.contains("warning: pi learns") && !text.contains("laptop"), "{text}");

@@ -2,7 +2,7 @@
 use super::client::{assert_alive, tally};
 use super::scheduling;
 use super::site::{
-    DEAD, MANUAL_GROUP, SERVERS, Site, WEB, eventually, lan_servers, throughout, web_service,
+    Cluster, DEAD, MANUAL_GROUP, SERVERS, WEB, eventually, lan_servers, throughout, web_service,
 };
 use crate::world::{ms, uml};
 use latido_lab::CLIENT;
@@ -20,7 +20,7 @@ check = { dns = "{host}", name = "www.example.org", every = "1s" }
 #[test]
 fn servers_and_checks_fail() {
     uml::inside(&[], || {
-        let site = Site::new(lan_servers());
+        let site = Cluster::new(lan_servers());
         SERVERS.into_iter().for_each(|server| site.start_dnsmasq(server));
         scenes!(
             site.with_direct_routing(&format!("{MANUAL_GROUP}{}", web_service(DNS_SERVICE))),
@@ -41,18 +41,18 @@ fn servers_and_checks_fail() {
 }
 
 #[track_caller]
-fn assert_never_moved(site: &Site) {
+fn assert_never_moved(site: &Cluster) {
     let holdings = site.lab.ownership().of([192, 168, 0, 20].into());
     assert!(holdings.iter().all(|it| it.node != "laptop"), "{holdings:?}");
     assert_eq!(site.group("pi")["owner"], "pi");
 }
 
 #[track_caller]
-fn health_is(site: &Site, node: &str, state: &str) {
+fn health_is(site: &Cluster, node: &str, state: &str) {
     eventually("the group's health", state, || site.group(node)["health"]["state"].clone());
 }
 
-fn a_server_without_the_virtual_address_is_reported(site: &Site) {
+fn a_server_without_the_virtual_address_is_reported(site: &Cluster) {
     site.all_up("pi");
     site.sh("web2", "latido balance real-server 192.168.0.20 --remove");
     let connects = |_: &u8| TcpStream::connect_timeout(&WEB.parse().unwrap(), ms(300)).is_ok();
@@ -64,7 +64,7 @@ fn a_server_without_the_virtual_address_is_reported(site: &Site) {
     site.problem_is("pi", problem, false);
 }
 
-fn a_crashed_server_is_removed_and_returns(site: &Site) {
+fn a_crashed_server_is_removed_and_returns(site: &Cluster) {
     site.all_up("pi");
     let mut open = site.open(WEB, 4);
     open.retain(|it| it.server == "web2");
@@ -81,7 +81,7 @@ fn a_crashed_server_is_removed_and_returns(site: &Site) {
 }
 
 /// With weight 0, as `quiescent` asks for, the flow would stay on the failed server.
-fn a_udp_flow_leaves_its_failed_server(site: &Site) {
+fn a_udp_flow_leaves_its_failed_server(site: &Cluster) {
     let flow = site.flow("192.168.0.20:53");
     let first = flow.ask();
     assert_eq!(flow.ask(), first);
@@ -96,7 +96,7 @@ fn a_udp_flow_leaves_its_failed_server(site: &Site) {
     site.start_dnsmasq(&first);
 }
 
-fn a_killed_check_process_changes_nothing(site: &Site) {
+fn a_killed_check_process_changes_nothing(site: &Cluster) {
     site.set_healthy("web1", false);
     site.weights_are("pi", &["192.168.0.32=1"]);
     let answers = site.under_load(WEB, || {
@@ -112,7 +112,7 @@ fn a_killed_check_process_changes_nothing(site: &Site) {
     assert_never_moved(site);
 }
 
-fn without_a_healthy_server_the_group_fails_but_stays(site: &Site) {
+fn without_a_healthy_server_the_group_fails_but_stays(site: &Cluster) {
     SERVERS.into_iter().for_each(|server| site.set_healthy(server, false));
     health_is(site, "pi", "failing");
     health_is(site, "laptop", "failing");
@@ -130,7 +130,7 @@ fn without_a_healthy_server_the_group_fails_but_stays(site: &Site) {
 
 /// The web service must recover even though DNS is down for both nodes and the peer is in standby
 /// mode.
-fn an_owner_that_alone_cannot_reach_the_servers_hands_over(site: &Site) {
+fn an_owner_that_alone_cannot_reach_the_servers_hands_over(site: &Cluster) {
     let routes =
         |verb| format!("for n in 31 32; do ip route {verb} unreachable 192.168.0.$n; done");
     SERVERS.into_iter().for_each(|server| _ = site.kill(server, "dnsmasq"));
@@ -166,7 +166,7 @@ fn an_owner_that_alone_cannot_reach_the_servers_hands_over(site: &Site) {
     site.states_are("pi", &["up"; 4]);
 }
 
-fn a_restarted_engine_removes_the_table_of_a_lost_group(site: &Site) {
+fn a_restarted_engine_removes_the_table_of_a_lost_group(site: &Cluster) {
     let open = site.open(WEB, 10);
     site.synced("pi", &open);
     site.without_engine("laptop", || site.runs_on("pi"));
@@ -179,7 +179,7 @@ fn a_restarted_engine_removes_the_table_of_a_lost_group(site: &Site) {
 }
 
 /// After more than `dead`, the new engine waits for its peer before it starts the group.
-fn a_restarted_engine_keeps_its_table_while_it_waits(site: &Site) {
+fn a_restarted_engine_keeps_its_table_while_it_waits(site: &Cluster) {
     let open = site.open(WEB, 4);
     site.cut_power("laptop");
     // Keep the engine down for longer than `dead`. The table must not change meanwhile.

@@ -1,7 +1,7 @@
 //! ldirectord configurations loaded through haresources. `EXPECT` is the table that ldirectord
 //! itself built.
 use super::client::tally;
-use super::site::{Site, eventually, lan_port};
+use super::site::{Cluster, eventually, lan_port};
 use crate::world::{NODES, fixture, machine, port, uml};
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
@@ -35,7 +35,7 @@ fn the_kernel_gets_the_same_tables_as_from_ldirectord() {
     uml::inside(&[], || {
         let farm = machine(FARM, vec![lan_port(31), port("private", "eth1", [10, 0, 0, 31])]);
         scenes!(
-            Site::new(vec![farm]),
+            Cluster::new(vec![farm]),
             [
                 set_up,
                 web_gate,
@@ -48,7 +48,7 @@ fn the_kernel_gets_the_same_tables_as_from_ldirectord() {
     });
 }
 
-fn set_up(site: &Site) {
+fn set_up(site: &Cluster) {
     for (machine, hosts) in [("pi", "11"), ("laptop", "12"), (FARM, "31 32 33 41 42")] {
         let add = "a add 192.168.50.$n/24 dev eth0\na add 192.168.60.$n/24 dev eth1";
         site.sh(machine, &format!("for n in {hosts}; do echo \"{add}\"; done | ip -batch -"));
@@ -63,7 +63,7 @@ fn set_up(site: &Site) {
 }
 
 /// A mail server that greets, and gives the same reply to every command.
-fn start_mail_server(site: &Site, port: u16, greeting: &'static str, reply: &'static str) {
+fn start_mail_server(site: &Cluster, port: u16, greeting: &'static str, reply: &'static str) {
     let listener = site.node(FARM).inside(move || TcpListener::bind(("0.0.0.0", port)));
     let listener = listener.unwrap().unwrap();
     std::thread::spawn(move || {
@@ -77,7 +77,7 @@ fn start_mail_server(site: &Site, port: u16, greeting: &'static str, reply: &'st
 }
 
 /// Runs a fixture on `pi` alone, which saves time, and calls `look` once the table is as expected.
-fn run_fixture(site: &Site, name: &str, look: impl FnOnce()) {
+fn run_fixture(site: &Cluster, name: &str, look: impl FnOnce()) {
     let dir = fixture("ldirectord").join(name);
     let node = "pi";
     site.write(node, "ha.d/ha.cf", HA_CF);
@@ -99,7 +99,7 @@ fn run_fixture(site: &Site, name: &str, look: impl FnOnce()) {
     site.table_is("pi", "");
 }
 
-fn web_gate(site: &Site) {
+fn web_gate(site: &Cluster) {
     site.sh(FARM, "latido balance real-server 192.168.50.20 --temporary");
     run_fixture(site, "web-gate", || {
         assert_eq!(site.request(None, "192.168.50.20:80"), "192.168.50.20");
@@ -108,7 +108,7 @@ fn web_gate(site: &Site) {
     });
 }
 
-fn mail_masq(site: &Site) {
+fn mail_masq(site: &Cluster) {
     start_mail_server(site, 25, "220 farm ESMTP\r\n", "250 OK\r\n");
     start_mail_server(site, 143, "* OK farm\r\n", "* BYE\r\n");
     site.sh("pi", "sysctl net.ipv4.ip_forward=1");
@@ -118,7 +118,7 @@ fn mail_masq(site: &Site) {
     });
 }
 
-fn shop_fwmark(site: &Site) {
+fn shop_fwmark(site: &Cluster) {
     let script = r#"mkdir -p /usr/local/lib/ha; cd /usr/local/lib/ha
 printf '#!/bin/sh\ntest "$1 $2 ${3%%?} $4" = "192.168.50.23 6379 192.168.50.4 6379"' >ask-cache
 chmod 755 ask-cache"#;
@@ -131,7 +131,7 @@ chmod 755 ask-cache"#;
     });
 }
 
-fn dns_pair(site: &Site) {
+fn dns_pair(site: &Cluster) {
     for node in NODES {
         site.sh(node, "latido balance real-server 192.168.50.22 --temporary");
         site.start_dnsmasq(node);
@@ -142,7 +142,7 @@ fn dns_pair(site: &Site) {
     });
 }
 
-fn a_start_without_dns_and_mistaken_reloads(site: &Site) {
+fn a_start_without_dns_and_mistaken_reloads(site: &Cluster) {
     const RESOURCES: &str = "pi 192.168.50.20/24/eth0 ldirectord::web.cf\n";
     let file = "virtual=192.168.50.20:80\n real=web.test:80 gate\n request=host\n receive=31$\n\
                 checkinterval=1\n";

@@ -2,7 +2,7 @@
 use super::client::assert_alive;
 use super::scheduling;
 use super::site::{
-    CHECK, SERVERS, Site, WEB, eventually, lan_port, lan_servers, recipes, web_service,
+    CHECK, Cluster, SERVERS, WEB, eventually, lan_port, lan_servers, recipes, web_service,
 };
 use crate::world::{NODES, machine, port, uml};
 use serde_json::{Value, json};
@@ -20,7 +20,7 @@ fn direct_routing_tunnels_and_schedulers() {
         machines
             .extend(REMOTE.iter().zip(31..).map(|(it, n)| machine(it, vec![remote("eth0", n)])));
         scenes!(
-            Site::new(machines).without_takeovers(),
+            Cluster::new(machines).without_takeovers(),
             [
                 the_direct_routing_recipe,
                 scheduling::rules_prints_what_ipvsadm_prints,
@@ -37,7 +37,7 @@ fn direct_routing_tunnels_and_schedulers() {
     });
 }
 
-fn the_direct_routing_recipe(site: &Site) {
+fn the_direct_routing_recipe(site: &Cluster) {
     for server in SERVERS {
         site.sh(server, recipes().block("without answering ARP"));
         site.start_nginx(server);
@@ -61,7 +61,7 @@ fn the_direct_routing_recipe(site: &Site) {
     site.table_is("laptop", "");
 }
 
-fn the_tunnel_recipe(site: &Site) {
+fn the_tunnel_recipe(site: &Cluster) {
     site.sh("router", "sysctl net.ipv4.ip_forward=1");
     for node in NODES {
         site.sh(node, "ip route add default via 192.168.0.1");
@@ -78,7 +78,7 @@ fn the_tunnel_recipe(site: &Site) {
     assert_eq!(site.requests(WEB, 20), "far1=10 far2=10");
 }
 
-fn ipv6_by_direct_routing_and_tunnel(site: &Site) {
+fn ipv6_by_direct_routing_and_tunnel(site: &Cluster) {
     site.sh("web1", "latido balance real-server 2001:db8::20 --temporary");
     site.sh("web2", "latido balance real-server 2001:db8::20 --temporary --tunnel");
     site.reload(&format!(
@@ -104,7 +104,7 @@ servers = ["2001:db8::31", {{ address = "2001:db8::32", method = "tunnel" }}]
     assert_alive(&open);
 }
 
-fn real_server_can_be_undone(site: &Site) {
+fn real_server_can_be_undone(site: &Cluster) {
     for (server, options) in [("web1", "2001:db8::20"), ("far1", "--tunnel")] {
         site.sh(server, &format!("latido balance real-server 192.168.0.20 {options} --remove"));
         let left = site.sh(server, "ip -o address");

@@ -1,7 +1,7 @@
 //! Two directors with NAT.
 use super::client::{assert_alive, spread};
 use super::scheduling;
-use super::site::{SERVERS, Site, WEB, eventually, recipes};
+use super::site::{Cluster, SERVERS, WEB, eventually, recipes};
 use crate::world::{NODES, machine, port, uml};
 
 #[test]
@@ -9,7 +9,7 @@ fn two_directors_with_nat() {
     uml::inside(&[], || {
         let server = |(name, host)| machine(name, vec![port("private", "eth0", [10, 0, 0, host])]);
         scenes!(
-            Site::new(SERVERS.into_iter().zip(31..).map(server).collect()),
+            Cluster::new(SERVERS.into_iter().zip(31..).map(server).collect()),
             [
                 the_recipe,
                 scheduling::reused_ports_connect_at_the_first_attempt,
@@ -20,7 +20,7 @@ fn two_directors_with_nat() {
     });
 }
 
-fn the_recipe(site: &Site) {
+fn the_recipe(site: &Cluster) {
     for server in SERVERS {
         site.sh(server, recipes().block("Set the default gateway"));
         site.start_nginx(server);
@@ -36,7 +36,7 @@ fn the_recipe(site: &Site) {
     assert_eq!(site.requests(WEB, 20), "web1=10 web2=10");
 }
 
-fn connections_survive_a_switchover_and_a_power_cut(site: &Site) {
+fn connections_survive_a_switchover_and_a_power_cut(site: &Cluster) {
     let mut open = site.open(WEB, 20);
     assert_eq!(spread(&open), "web1=10 web2=10");
     site.states_are("laptop", &["up", "up"]);

@@ -1,6 +1,6 @@
 //! The kernel's table across reloads, external changes and a stop.
 use super::client::assert_alive;
-use super::site::{MANUAL_GROUP, Site, WEB, eventually, lan_servers, throughout, web_service};
+use super::site::{Cluster, MANUAL_GROUP, WEB, eventually, lan_servers, throughout, web_service};
 use crate::world::{NODES, ms, uml};
 
 const BOTH: [&str; 2] = ["192.168.0.31=1", "192.168.0.32=1"];
@@ -12,7 +12,7 @@ const FOREIGN: &str = "-A -t 192.168.0.20:9000 -s lc
 fn the_table_follows_the_configuration() {
     uml::inside(&[], || {
         scenes!(
-            Site::new(lan_servers())
+            Cluster::new(lan_servers())
                 .without_takeovers()
                 .with_direct_routing(&format!("{MANUAL_GROUP}{}", web_service(""))),
             [
@@ -36,7 +36,7 @@ fn without_web2(service: &str) -> String {
     service.replace(", \"192.168.0.32\"", "")
 }
 
-fn outside_changes_are_repaired(site: &Site) {
+fn outside_changes_are_repaired(site: &Cluster) {
     site.all_up("pi");
     let state = || (site.table("pi"), site.ipvsadm("pi", "-L --daemon"));
     let before = state();
@@ -53,13 +53,13 @@ fn outside_changes_are_repaired(site: &Site) {
     }
 }
 
-fn another_program_adds_a_service(site: &Site) {
+fn another_program_adds_a_service(site: &Cluster) {
     for node in NODES {
         site.sh(node, &format!("echo '{FOREIGN}' | ipvsadm -R"));
     }
 }
 
-fn a_bad_reload_changes_nothing(site: &Site) {
+fn a_bad_reload_changes_nothing(site: &Cluster) {
     let (before, open) = (site.table("pi"), site.open(WEB, 4));
     let service = without_web2(&web_service("method = \"tunel\""));
     site.configure("pi", &format!("{MANUAL_GROUP}{service}"));
@@ -84,7 +84,7 @@ fn a_bad_reload_changes_nothing(site: &Site) {
     assert_alive(&open);
 }
 
-fn a_drain_ends_when_no_node_has_its_server(site: &Site) {
+fn a_drain_ends_when_no_node_has_its_server(site: &Cluster) {
     let reload = |node, service: &str| {
         site.configure(node, &format!("{MANUAL_GROUP}{service}"));
         site.command(node, "reload");
@@ -101,7 +101,7 @@ fn a_drain_ends_when_no_node_has_its_server(site: &Site) {
     site.weights_are("pi", &BOTH);
 }
 
-fn a_removed_server_drains_under_load(site: &Site) {
+fn a_removed_server_drains_under_load(site: &Cluster) {
     let open = site.open(WEB, 4);
     let answers = site.under_load(WEB, || {
         site.reload_director(&without_web2(&web_service("")));
@@ -115,7 +115,7 @@ fn a_removed_server_drains_under_load(site: &Site) {
     site.problem_is("pi", "laptop has other virtual services or servers", true);
 }
 
-fn a_removed_server_that_had_failed_is_gone(site: &Site) {
+fn a_removed_server_that_had_failed_is_gone(site: &Cluster) {
     let service = web_service("quiescent = true");
     site.reload_director(&service);
     site.weights_are("pi", &BOTH);
@@ -128,7 +128,7 @@ fn a_removed_server_that_had_failed_is_gone(site: &Site) {
     site.set_healthy("web2", true);
 }
 
-fn the_fallback_stays_through_a_reload(site: &Site) {
+fn the_fallback_stays_through_a_reload(site: &Cluster) {
     site.start_nginx("pi");
     let service = web_service("fallback = \"127.0.0.1\"").replace("/health", "/wrong");
     // The timeout also delays the move to the peer, whose check still passes.
@@ -150,10 +150,10 @@ fn the_fallback_stays_through_a_reload(site: &Site) {
 }
 
 /// Only the peer's checks pass at this point, which must not move the group immediately.
-fn a_slow_restart_of_the_engine_keeps_the_connections(site: &Site) {
+fn a_slow_restart_of_the_engine_keeps_the_connections(site: &Cluster) {
     let open = site.open(WEB, 4);
 
-    let has_address = || site.holders([192, 168, 0, 20].into()).contains(&"pi".to_owned());
+    let has_address = || site.scene.holders([192, 168, 0, 20].into()).contains(&"pi".to_owned());
     site.without_engine("pi", || eventually("pi has the address", false, has_address));
     site.runs_on("pi");
     throughout(ms(1000), ["127.0.0.1=1"], || site.weights("pi"));
@@ -162,13 +162,13 @@ fn a_slow_restart_of_the_engine_keeps_the_connections(site: &Site) {
     assert_alive(&open);
 }
 
-fn a_corrected_check_brings_the_servers_back(site: &Site) {
+fn a_corrected_check_brings_the_servers_back(site: &Cluster) {
     site.reload_director(&web_service("fallback = \"127.0.0.1\""));
     site.weights_are("pi", &BOTH);
     assert_eq!(site.requests(WEB, 4), "web1=2 web2=2");
 }
 
-fn added_persistence_reaches_the_kernel(site: &Site) {
+fn added_persistence_reaches_the_kernel(site: &Cluster) {
     let open = site.open(WEB, 4);
     site.reload_director(&web_service("persistence = \"10m\"\nnetmask = \"255.255.255.0\""));
     let rule = format!("-A -t {WEB} -s rr -p 600 -M 255.255.255.0");
@@ -178,7 +178,7 @@ fn added_persistence_reaches_the_kernel(site: &Site) {
     assert_alive(&open);
 }
 
-fn a_stop_leaves_only_the_other_programs_service(site: &Site) {
+fn a_stop_leaves_only_the_other_programs_service(site: &Cluster) {
     let open = site.open(WEB, 4);
     for node in NODES {
         site.runs_on(node);

@@ -1,8 +1,7 @@
 //! Two directors, real servers and a client, with the addresses of docs/balance-recipes.md.
 use crate::storage::recipe::Page;
 use crate::world::{
-    Config, GROUP, NODES, PROGRAM, Scene, SceneBuilder, deref_to_scene, group_of, key_file,
-    machine, ms, node_of, port,
+    Config, GROUP, NODES, PROGRAM, SceneBuilder, group_of, key_file, machine, ms, node_of, port,
 };
 use latido_lab::plan::{Machine, MachinePort};
 use latido_lab::{CLIENT, Exit};
@@ -98,17 +97,14 @@ pub(super) fn throughout<T: PartialEq<E> + Debug, E: Debug>(
 }
 
 /// A scene in which only [`NODES`] run the daemon.
-pub(super) struct Site {
-    scene: Scene,
-    /// The part of the configuration before the groups.
-    cluster: String,
-}
+pub(super) type Cluster = crate::world::Cluster<ConfigHead>;
 
-deref_to_scene!(Site);
+/// The part of the configuration before the groups.
+pub(super) struct ConfigHead(String);
 
-impl Site {
+impl Cluster {
     /// The directors, the client and these machines. Nothing runs on them yet.
-    pub(super) fn new(others: Vec<Machine>) -> Site {
+    pub(super) fn new(others: Vec<Machine>) -> Cluster {
         let cpu = fs::read_to_string("/proc/cpuinfo").unwrap();
         assert!(cpu.contains("User Mode Linux"), "a site changes /etc: use uml::inside");
         setrlimit(Resource::Nofile, Rlimit { current: Some(4096), maximum: Some(4096) }).unwrap();
@@ -122,16 +118,17 @@ impl Site {
             .nodes(NODES.into_iter().zip(11..).map(director).chain(others))
             .client(machine(CLIENT, vec![client]))
             .build();
-        Site { scene, cluster: CLUSTER.to_string() }
+        Cluster::of(scene, ConfigHead(CLUSTER.to_string()))
     }
 
     /// Raises `dead`, so that a slow restart of the engine does not move the group.
-    pub(super) fn without_takeovers(self) -> Site {
-        Site { cluster: CLUSTER.replace("\"5s\"", "\"30s\""), ..self }
+    pub(super) fn without_takeovers(mut self) -> Cluster {
+        self.setup.0 = CLUSTER.replace("\"5s\"", "\"30s\"");
+        self
     }
 
     /// Starts [`SERVERS`] for direct routing, and then the directors.
-    pub(super) fn with_direct_routing(self, tables: &str) -> Site {
+    pub(super) fn with_direct_routing(self, tables: &str) -> Cluster {
         for server in SERVERS {
             self.sh(server, "latido balance real-server 192.168.0.20 --temporary");
             self.start_nginx(server);
@@ -208,7 +205,7 @@ impl Site {
     pub(super) fn configure(&self, node: &str, tables: &str) {
         // These directors have no direct cable.
         let sync = if tables.contains("[ipvs]") { "" } else { "\n[ipvs]\nsync = true\n" };
-        self.write(node, "latido.toml", &format!("{}{tables}{sync}", self.cluster));
+        self.write(node, "latido.toml", &format!("{}{tables}{sync}", self.setup.0));
         self.write(node, "keys", &key_file());
     }
 

@@ -1,7 +1,7 @@
 //! Open connections and persistence when the director changes.
 use super::client::{assert_alive, spread};
 use super::drain;
-use super::site::{MANUAL_GROUP, Site, WEB, eventually, lan_servers, web_service};
+use super::site::{Cluster, MANUAL_GROUP, WEB, eventually, lan_servers, web_service};
 use crate::world::{NODES, uml};
 
 const PERSISTENT: &str = "192.168.0.20:8080";
@@ -13,7 +13,7 @@ fn connections_and_drains_survive_takeovers() {
         let persistent =
             web_service("persistence = \"10m\"\nnetmask = 25").replace(WEB, PERSISTENT);
         scenes!(
-            Site::new(lan_servers())
+            Cluster::new(lan_servers())
                 .with_direct_routing(&format!("{group}{}{persistent}", web_service(""))),
             [
                 // Run this first: the nodes share a kernel, where mass deletions disturb the peer's
@@ -32,14 +32,14 @@ fn connections_and_drains_survive_takeovers() {
 /// Asserts that each client still reaches its server. The clients connect in a different order than
 /// before, so that round robin cannot repeat its choices by chance.
 #[track_caller]
-fn assert_persistent(site: &Site, clients: &[(u8, &String)]) {
+fn assert_persistent(site: &Cluster, clients: &[(u8, &String)]) {
     for (host, server) in clients {
         let from = format!("192.168.0.{host}:0");
         assert_eq!(site.request(Some(&from), PERSISTENT), **server, "from {from}");
     }
 }
 
-fn a_power_cut_and_an_immediate_failback_under_1000_connections(site: &Site) {
+fn a_power_cut_and_an_immediate_failback_under_1000_connections(site: &Cluster) {
     site.all_up("pi");
     let [low, high] =
         &["192.168.0.100:0", "192.168.0.200:0"].map(|from| site.request(Some(from), PERSISTENT));
@@ -67,7 +67,7 @@ fn a_power_cut_and_an_immediate_failback_under_1000_connections(site: &Site) {
 }
 
 /// The standby's kernel never changes the server of a persistence entry.
-fn a_client_that_moved_keeps_its_new_server(site: &Site) {
+fn a_client_that_moved_keeps_its_new_server(site: &Cluster) {
     let ask = || site.request(Some("192.168.0.100:0"), PERSISTENT);
     site.all_up("pi");
     let old = ask();
@@ -90,7 +90,7 @@ fn a_client_that_moved_keeps_its_new_server(site: &Site) {
     site.runs_on("pi");
 }
 
-fn mh_keeps_connections_without_sync(site: &Site) {
+fn mh_keeps_connections_without_sync(site: &Cluster) {
     let group = MANUAL_GROUP.replace("manual", "auto");
     let service = web_service("scheduler_flags = [\"mh-port\"]").replace("\"rr\"", "\"mh\"");
     site.reload(&format!("{group}{service}[ipvs]\nsync = false"));

@@ -1,5 +1,5 @@
 //! Tests with unplugged, broken and noisy cables.
-use super::scene::{Pair, Path, SOON, Setup};
+use super::scene::{Cluster, Path, SOON, Setup};
 use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, long, ms};
 use latido_lab::cable::CableEnd;
@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 #[test]
 fn a_pulled_crossover_cable_is_reported_and_moves_nothing() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let baseline = pair.baseline();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.lab.set_cables(CROSSOVER, false).unwrap();
@@ -25,7 +25,7 @@ fn a_pulled_crossover_cable_is_reported_and_moves_nothing() {
 #[test]
 fn one_silent_link_of_several_is_an_event_and_no_takeover() {
     // The carrier stays up, so only the missing heartbeats reveal the fault.
-    let pair = Pair::running(Setup { switch: Switch::Relay, ..Setup::default() });
+    let pair = Cluster::running(Setup { switch: Switch::Relay, ..Setup::default() });
     let baseline = pair.baseline();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.lab.split(CROSSOVER, true).unwrap();
@@ -40,7 +40,7 @@ fn one_silent_link_of_several_is_an_event_and_no_takeover() {
 
 #[test]
 fn a_cut_serial_cable_is_an_event_and_no_takeover() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let baseline = pair.baseline();
     let theirs = pair.mark("laptop");
     let cable = pair.lab.cable(0).unwrap();
@@ -59,7 +59,7 @@ fn pulling_the_owners_lan_cable_moves_the_group_at_once() {
     // The crossover and the serial cable keep working, so the move must not wait for the long dead
     // time.
     let pair =
-        Pair::running(Setup { dead: ms(30_000), initial_dead: ms(60_000), ..Setup::default() });
+        Cluster::running(Setup { dead: ms(30_000), initial_dead: ms(60_000), ..Setup::default() });
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.clear_record();
     let pulled = Instant::now();
@@ -80,7 +80,7 @@ fn pulling_the_owners_lan_cable_moves_the_group_at_once() {
 
 #[test]
 fn pulling_the_standbys_lan_cable_moves_nothing() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let baseline = pair.baseline();
     pair.node("laptop").set_cable(LAN, false).unwrap();
     baseline.assert_unchanged_for(pair.setup.dead * 2);
@@ -101,7 +101,7 @@ fn pulling_the_standbys_lan_cable_moves_nothing() {
 
 #[test]
 fn a_one_way_link_among_several_is_reported_and_moves_nothing() {
-    let pair = Pair::running(Setup { switch: Switch::Relay, ..Setup::default() });
+    let pair = Cluster::running(Setup { switch: Switch::Relay, ..Setup::default() });
     let baseline = pair.baseline();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     pair.lab.relay(CROSSOVER).unwrap().set("pi", "laptop", Impairment::LOST);
@@ -118,7 +118,7 @@ fn a_one_way_link_among_several_is_reported_and_moves_nothing() {
 /// Makes the only link one-way, and checks that the group ends up with exactly one owner.
 fn one_way_on_the_only_link(from: &str, to: &str) {
     let setup = Setup { switch: Switch::Relay, paths: &[Path::Lan], ..Setup::default() };
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     let relay = pair.lab.relay(LAN).unwrap();
     // A standby that hears nothing assumes that the owner is dead.
     pair.safety.set(Overlap::Allowed);
@@ -169,7 +169,7 @@ fn twenty_percent_loss_on_every_link_causes_no_takeover() {
         paths: &[Path::Lan, Path::Crossover],
         ..Setup::default()
     };
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     let baseline = pair.baseline();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     let fate = Impairment::loss(0.2);

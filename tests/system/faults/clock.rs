@@ -1,11 +1,11 @@
 //! Nodes whose clocks differ.
-use super::scene::{Pair, Setup};
+use super::scene::{Cluster, Setup};
 use crate::world::{PROGRAM, ms};
 
 /// The nodes' `CLOCK_BOOTTIME` differs by ten days.
 #[test]
 fn nodes_booted_days_apart_work_together() {
-    let mut pair = Pair::powered(Setup::default());
+    let mut pair = Cluster::powered(Setup::default());
     // A time namespace (time_namespaces(7)) shifts that clock.
     let command =
         ["unshare", "--time", "--fork", "--kill-child", "--boottime", "864000", PROGRAM, "run"];

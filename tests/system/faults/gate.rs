@@ -1,5 +1,5 @@
 //! The lease gate, which silences an address as soon as its daemon's deadline passes.
-use super::scene::{Pair, Setup};
+use super::scene::{Cluster, Setup};
 use crate::world::ms;
 use crate::world::safety::Overlap;
 use latido_platform::bpf::{BpfDirection, attached};
@@ -20,7 +20,7 @@ const FAST: Setup = Setup {
 };
 
 /// The number of BPF programs on a node's interfaces.
-fn programs(pair: &Pair, node: &str) -> usize {
+fn programs(pair: &Cluster, node: &str) -> usize {
     let count = || {
         let links = NetlinkSocket::open().expect("netlink").links().expect("a list");
         let sides = links.iter().flat_map(|link| BpfDirection::BOTH.map(|side| (link.index, side)));
@@ -31,7 +31,7 @@ fn programs(pair: &Pair, node: &str) -> usize {
 
 /// Signals the owner's daemon processes. Its service, kernel and cables keep working.
 fn signal_owner(signal: Signal) {
-    let pair = Pair::running(FAST);
+    let pair = Cluster::running(FAST);
     assert_eq!(pair.status("pi")["gate"]["active"], true, "{}", pair.status("pi")["gate"]);
     let daemon = pair.node("pi").daemon().expect("a daemon").pid;
     pair.safety.set(Overlap::Silent);
@@ -65,7 +65,7 @@ fn the_gate_closes_on_time_without_a_successor() {
     // No peer redirects the client, so only the gate can stop the answers before the address
     // expires.
     for signal in [Signal::STOP, Signal::KILL] {
-        let pair = Pair::running(FAST);
+        let pair = Cluster::running(FAST);
         pair.cut_power("laptop");
         pair.wait("pi to know that it is alone", || {
             (pair.peer_state("pi") == "dead").then_some(())
@@ -95,7 +95,7 @@ fn the_gate_closes_on_time_without_a_successor() {
 
 #[test]
 fn a_new_engine_takes_the_gate_over_and_no_client_notices() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     for _ in 0..3 {
         let ours = pair.mark("pi");
         let before = programs(&pair, "pi");
@@ -111,7 +111,7 @@ fn a_new_engine_takes_the_gate_over_and_no_client_notices() {
 
 #[test]
 fn an_orderly_stop_leaves_nothing_and_a_standby_reaches_the_owner() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     assert!(programs(&pair, "laptop") >= 4);
     let address = crate::world::VIRTUAL;
     let asked = pair.node("laptop").inside(move || {

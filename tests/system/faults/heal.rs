@@ -1,12 +1,12 @@
 //! Two owners at once: partitions that heal, and simultaneous starts.
-use super::scene::{Pair, Setup};
+use super::scene::{Cluster, Setup};
 use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, announce, ms};
 use latido_lab::{CROSSOVER, LAN, wait};
 use std::time::Instant;
 
 /// Cuts or restores every link between the nodes. The client still reaches both.
-fn split(pair: &Pair, split: bool) {
+fn split(pair: &Cluster, split: bool) {
     pair.safety.set(Overlap::Allowed);
     pair.cut_serial(split);
     for network in [CROSSOVER, LAN] {
@@ -16,7 +16,7 @@ fn split(pair: &Pair, split: bool) {
 
 #[test]
 fn after_a_partition_one_owner_releases_at_once_and_the_other_keeps_running() {
-    let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
+    let pair = Cluster::running(Setup { dead: ms(700), ..Setup::default() });
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.clear_record();
     split(&pair, true);
@@ -51,7 +51,7 @@ fn after_a_partition_one_owner_releases_at_once_and_the_other_keeps_running() {
 
 #[test]
 fn after_a_partition_a_client_is_redirected_to_the_remaining_owner() {
-    let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
+    let pair = Cluster::running(Setup { dead: ms(700), ..Setup::default() });
     split(&pair, true);
     pair.wait("both nodes to own the group", || (pair.holders().len() == 2).then_some(()));
     pair.answered_by("laptop");
@@ -73,7 +73,7 @@ fn after_a_partition_a_client_is_redirected_to_the_remaining_owner() {
 
 #[test]
 fn a_slow_release_after_a_partition_is_not_reported_as_an_address_conflict() {
-    let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
+    let pair = Cluster::running(Setup { dead: ms(700), ..Setup::default() });
     pair.set_script_fault("pi", "slow-stop", true);
     split(&pair, true);
     pair.wait("both nodes to own the group", || (pair.holders().len() == 2).then_some(()));
@@ -100,7 +100,7 @@ fn a_slow_release_after_a_partition_is_not_reported_as_an_address_conflict() {
 #[test]
 fn nodes_that_start_at_the_same_time_agree_on_one_owner() {
     for _ in 0..3 {
-        let mut pair = Pair::powered(Setup::default());
+        let mut pair = Cluster::powered(Setup::default());
         let begin = Instant::now();
         pair.start_all();
         pair.settled("pi");
@@ -113,7 +113,7 @@ fn nodes_that_start_at_the_same_time_agree_on_one_owner() {
 
 #[test]
 fn a_node_alone_waits_for_the_initial_dead_time_and_then_takes_over() {
-    let mut pair = Pair::powered(Setup { initial_dead: ms(2000), ..Setup::default() });
+    let mut pair = Cluster::powered(Setup { initial_dead: ms(2000), ..Setup::default() });
     let begin = Instant::now();
     pair.start("laptop");
     pair.wait_sole_owner("laptop");

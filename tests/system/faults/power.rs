@@ -1,5 +1,5 @@
 //! Power cuts, killed and frozen daemons.
-use super::scene::{Pair, SOON, Setup};
+use super::scene::{Cluster, SOON, Setup};
 use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, ms};
 use latido_lab::wait;
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 #[test]
 fn a_power_cut_moves_the_group_to_the_other_node() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let mark = pair.mark("laptop");
     pair.clear_record();
     let cut = pair.cut_power("pi");
@@ -29,7 +29,7 @@ fn a_power_cut_moves_the_group_to_the_other_node() {
 
 #[test]
 fn a_killed_engine_is_no_failover() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let baseline = pair.baseline();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     let engine = pair.node("pi").engine().expect("an engine").pid;
@@ -49,7 +49,7 @@ fn a_killed_engine_is_no_failover() {
 fn a_killed_engine_is_no_failover_at_the_shortest_promised_dead_time() {
     // The guarantee holds from 200 ms, on an otherwise idle machine.
     let setup = Setup { interval: ms(20), dead: ms(200), ..Setup::default() };
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     let baseline = pair.baseline();
     let ours = pair.mark("pi");
     pair.kill("pi", pair.node("pi").engine().expect("an engine").pid);
@@ -59,7 +59,7 @@ fn a_killed_engine_is_no_failover_at_the_shortest_promised_dead_time() {
 
 #[test]
 fn an_engine_killed_five_times_keeps_its_group() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let baseline = pair.baseline();
     for round in 0..5 {
         let ours = pair.mark("pi");
@@ -73,7 +73,7 @@ fn an_engine_killed_five_times_keeps_its_group() {
 
 #[test]
 fn a_second_engine_crash_during_probing_keeps_the_group() {
-    let pair = Pair::running(Setup { dead: ms(2000), ..Setup::default() });
+    let pair = Cluster::running(Setup { dead: ms(2000), ..Setup::default() });
     // Make the next engine's probe outlast the address's lifetime in the kernel.
     pair.set_script_fault("pi", "slow-status", true);
     let baseline = pair.baseline();
@@ -93,7 +93,7 @@ fn a_second_engine_crash_during_probing_keeps_the_group() {
 
 #[test]
 fn the_engine_reports_a_dead_supervisor_and_keeps_running() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let baseline = pair.baseline();
     let ours = pair.mark("pi");
     let engine = pair.node("pi").engine().expect("an engine").pid;
@@ -108,7 +108,7 @@ fn the_engine_reports_a_dead_supervisor_and_keeps_running() {
 
 #[test]
 fn a_node_without_daemons_loses_its_address_by_itself() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let theirs = pair.mark("laptop");
     let supervisor = pair.node("pi").daemon().expect("a supervisor").pid;
     let engine = pair.node("pi").engine().expect("an engine").pid;
@@ -127,7 +127,7 @@ fn a_node_without_daemons_loses_its_address_by_itself() {
 
 #[test]
 fn a_thawed_owner_notices_its_stall_and_releases_at_once() {
-    let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
+    let pair = Cluster::running(Setup { dead: ms(700), ..Setup::default() });
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.clear_record();
     pair.safety.set(Overlap::Silent);
@@ -160,7 +160,7 @@ fn a_thawed_owner_notices_its_stall_and_releases_at_once() {
 
 #[test]
 fn a_standby_node_that_wakes_from_a_long_pause_does_not_take_over() {
-    let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
+    let pair = Cluster::running(Setup { dead: ms(700), ..Setup::default() });
     let baseline = pair.baseline();
     let theirs = pair.mark("laptop");
     // The standby receives nothing for three dead times, but only because it is frozen.

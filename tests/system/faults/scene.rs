@@ -1,9 +1,7 @@
 //! A pair with a client, and a script resource that records its calls.
 use crate::world::safety::Overlap;
-use crate::world::{
-    Config, GROUP, Link, PROGRAM, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine, ms,
-};
-use latido_lab::client::{LabClient, Probe};
+use crate::world::{Config, GROUP, Link, PROGRAM, SceneBuilder, VIRTUAL, lan_machine, ms};
+use latido_lab::client::Probe;
 use latido_lab::{Switch, wait};
 use latido_testing::write_script;
 use serde_json::Value;
@@ -56,14 +54,7 @@ impl Default for Setup {
 }
 
 /// The pair and its client.
-pub(crate) struct Pair {
-    // Declared first, so that requests stop before the nodes are removed.
-    client: Option<LabClient>,
-    scene: Scene,
-    pub(crate) setup: Setup,
-}
-
-deref_to_scene!(Pair);
+pub(crate) type Cluster = crate::world::Cluster<Setup>;
 
 /// An init script that records each start and stop with the node's name. Files in the runtime
 /// directory make it fail or hang.
@@ -85,13 +76,13 @@ esac
 exit 0
 "#;
 
-impl Pair {
+impl Cluster {
     /// A pair that is powered on and configured, with no daemons running yet.
-    pub(crate) fn powered(setup: Setup) -> Pair {
+    pub(crate) fn powered(setup: Setup) -> Cluster {
         let mut builder =
             SceneBuilder::pair().switch(setup.switch).client(lan_machine(STRANGER, 4));
         builder.plan.cables[0].baud = Some(setup.baud);
-        let pair = Pair { client: None, scene: builder.build(), setup };
+        let pair = Cluster::of(builder.build(), setup);
         write_script(&pair.recorder(), RECORDER);
         pair.serve(VIRTUAL);
         pair.toml(&pair.text());
@@ -99,8 +90,8 @@ impl Pair {
     }
 
     /// A running pair with a client. `pi` owns the group.
-    pub(crate) fn running(setup: Setup) -> Pair {
-        let mut pair = Pair::powered(setup);
+    pub(crate) fn running(setup: Setup) -> Cluster {
+        let mut pair = Cluster::powered(setup);
         pair.start_all();
         pair.settled("pi");
         pair.start_client();
@@ -126,12 +117,8 @@ impl Pair {
 
     /// Starts a client that sends a request every millisecond, and waits for the first answer.
     pub(crate) fn start_client(&mut self) {
-        self.client = Some(self.scene.client(Probe::Udp, VIRTUAL));
+        self.add_client(latido_lab::CLIENT, self.scene.client(Probe::Udp, VIRTUAL));
         wait::until(SOON, "the first answer", || self.client().last_answer()).unwrap();
-    }
-
-    pub(crate) fn client(&self) -> &LabClient {
-        self.client.as_ref().expect("a client was started")
     }
 
     fn recorder(&self) -> PathBuf {
@@ -194,15 +181,6 @@ impl Pair {
         let _ = fs::remove_file(self.lab.dir().join("record"));
     }
 
-    pub(crate) fn holders(&self) -> Vec<String> {
-        self.scene.holders(VIRTUAL)
-    }
-
-    /// Waits until the client is answered by `node`.
-    pub(crate) fn answered_by(&self, node: &str) {
-        self.scene.answered_by(self.client(), node);
-    }
-
     /// The peer's state in the status of `node`, such as `alive` or `dead`.
     pub(crate) fn peer_state(&self, node: &str) -> String {
         let status = self.status(node);
@@ -245,7 +223,7 @@ impl Pair {
 
 /// A position in a node's log.
 pub(crate) struct LogMark<'a> {
-    pair: &'a Pair,
+    pair: &'a Cluster,
     node: String,
     from: usize,
 }
@@ -271,7 +249,7 @@ impl LogMark<'_> {
 
 /// The state of a pair at one moment, which must not change.
 pub(crate) struct Baseline<'a> {
-    pair: &'a Pair,
+    pair: &'a Cluster,
     begin: Instant,
     owner: Vec<String>,
     record: Vec<String>,

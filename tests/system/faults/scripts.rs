@@ -1,5 +1,5 @@
 //! Scripts that fail or hang.
-use super::scene::{Pair, SOON, Setup};
+use super::scene::{Cluster, SOON, Setup};
 use crate::world::{VIRTUAL, ms};
 use latido_lab::{process, wait};
 use std::cell::Cell;
@@ -11,7 +11,7 @@ struct Watched {
 }
 
 impl Watched {
-    fn look(&self, pair: &Pair) {
+    fn look(&self, pair: &Cluster) {
         let status = pair.status("laptop");
         let group = &status["groups"][0];
         let claimed = group["owner"] == "pi" && group["state"] == "running";
@@ -22,8 +22,8 @@ impl Watched {
 
 /// Starts a pair whose preferred node cannot start the group, and waits until the other node runs
 /// it.
-fn with_start_fault(kind: &str) -> Pair {
-    let pair = Pair::powered(Setup { start_timeout: ms(1500), ..Setup::default() });
+fn with_start_fault(kind: &str) -> Cluster {
+    let pair = Cluster::powered(Setup { start_timeout: ms(1500), ..Setup::default() });
     pair.set_script_fault("pi", kind, true);
     let begin = Instant::now();
     pair.start_all();
@@ -72,7 +72,7 @@ fn a_group_whose_start_hangs_is_released_after_the_timeout() {
 }
 
 /// Asserts that no hanging script is left on `node`.
-fn assert_no_sleeper(pair: &Pair, node: &str) {
+fn assert_no_sleeper(pair: &Cluster, node: &str) {
     wait::until(SOON, "the hanging script to be gone", || {
         let all = pair.node(node).processes();
         all.iter().all(|one| !one.command.iter().any(|word| word == "sleep")).then_some(())
@@ -82,9 +82,9 @@ fn assert_no_sleeper(pair: &Pair, node: &str) {
 
 /// The owner's stop fails during a switchover. The other node still takes over, because
 /// `stop_failure = "release"`.
-fn with_stop_fault(kind: &str) -> Pair {
+fn with_stop_fault(kind: &str) -> Cluster {
     let setup = Setup { stop_timeout: ms(2000), ..Setup::default() };
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     pair.set_script_fault("pi", kind, true);
     let ours = pair.mark("pi");
     pair.clear_record();
@@ -116,7 +116,7 @@ fn a_group_whose_stop_hangs_is_released_after_the_timeout() {
 #[test]
 fn a_failed_stop_blocks_the_group_if_configured() {
     let setup = Setup { stop_timeout: ms(1500), block_on_stop_failure: true, ..Setup::default() };
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     pair.set_script_fault("pi", "fail-stop", true);
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.clear_record();
@@ -143,7 +143,7 @@ fn a_failed_stop_blocks_the_group_if_configured() {
 #[test]
 fn what_a_stopped_daemon_has_left_running_blocks_the_group_until_its_machine_is_off() {
     let setup = Setup { stop_timeout: ms(1500), block_on_stop_failure: true, ..Setup::default() };
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     pair.set_script_fault("pi", "fail-stop", true);
     let theirs = pair.mark("laptop");
     let (code, said) = pair.latido("pi", &["stop"]);
@@ -161,7 +161,7 @@ fn what_a_stopped_daemon_has_left_running_blocks_the_group_until_its_machine_is_
 
 #[test]
 fn a_start_failure_on_both_nodes_is_reported_without_a_retry_loop() {
-    let pair = Pair::powered(Setup::default());
+    let pair = Cluster::powered(Setup::default());
     for node in ["pi", "laptop"] {
         pair.set_script_fault(node, "fail-start", true);
     }
@@ -183,7 +183,7 @@ fn a_start_failure_on_both_nodes_is_reported_without_a_retry_loop() {
 
 #[test]
 fn an_engine_killed_in_the_middle_of_a_start_leaves_no_script_behind() {
-    let pair = Pair::powered(Setup::default());
+    let pair = Cluster::powered(Setup::default());
     pair.set_script_fault("pi", "hang-start", true);
     pair.start_all();
     pair.wait("the start to hang", || pair.record().contains(&"pi start".to_owned()).then_some(()));

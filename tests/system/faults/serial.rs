@@ -1,12 +1,12 @@
 //! Serial lines that are full, slow, absent, or unplugged.
-use super::scene::{Pair, Path, Setup};
+use super::scene::{Cluster, Path, Setup};
 use crate::world::ms;
 use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
 #[test]
 fn an_unplugged_adapter_is_reported_and_reopened() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let baseline = pair.baseline();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     let cable = pair.lab.cable(0).unwrap();
@@ -25,7 +25,7 @@ fn an_unplugged_adapter_is_reported_and_reopened() {
 
 #[test]
 fn a_line_discipline_is_removed_and_another_program_on_a_silent_port_is_named() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let ours = pair.mark("pi");
     let sh = |line: &str| pair.sh("pi", line);
     // 27 is N_NULL, which every kernel has. ldattach stays, and keeps the port open.
@@ -41,7 +41,7 @@ fn a_line_discipline_is_removed_and_another_program_on_a_silent_port_is_named() 
 
 #[test]
 fn a_device_missing_at_the_start_may_come_later() {
-    let mut pair = Pair::powered(Setup::default());
+    let mut pair = Cluster::powered(Setup::default());
     let cable = pair.lab.cable(0).unwrap();
     cable.unplug(CableEnd::First);
     let ours = pair.mark("pi");
@@ -64,7 +64,7 @@ fn a_full_serial_buffer_blocks_nothing_else() {
     // The peer's end is open, but nothing reads from it, so the owner's buffers fill up. That must
     // not affect the other links or the group.
     let setup = Setup { interval: ms(20), dead: ms(1000), ..Setup::default() };
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     let ours = pair.mark("pi");
     let peer = pair.node("laptop").engine().expect("an engine").pid;
     pair.node("laptop").signal(peer, Signal::STOP).unwrap();
@@ -85,7 +85,7 @@ fn a_full_serial_buffer_blocks_nothing_else() {
 #[test]
 fn a_line_too_slow_for_every_heartbeat_carries_some_of_them() {
     // A frame takes almost half a second, so only about one heartbeat in ten can be sent.
-    let pair = Pair::running(Setup { baud: 2400, dead: ms(3000), ..Setup::default() });
+    let pair = Cluster::running(Setup { baud: 2400, dead: ms(3000), ..Setup::default() });
     let baseline = pair.baseline();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     baseline.assert_unchanged_for(ms(6000));
@@ -100,7 +100,7 @@ fn a_line_too_slow_for_every_heartbeat_carries_some_of_them() {
 fn a_serial_line_alone_keeps_a_pair_together() {
     let mut setup = Setup { paths: &[Path::Serial], interval: ms(200), ..Setup::default() };
     setup.dead = ms(2000);
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     let baseline = pair.baseline();
     baseline.assert_unchanged_for(ms(1000));
     let theirs = pair.mark("laptop");

@@ -1,5 +1,5 @@
 //! Foreign traffic: what a third machine on the LAN, or noise on the cable, can send.
-use super::scene::{Pair, STRANGER, Setup};
+use super::scene::{Cluster, STRANGER, Setup};
 use crate::world::{VIRTUAL, ms};
 use latido_core::seal::Keys;
 use latido_core::wire::{Body, HEADER_LEN, Header};
@@ -18,7 +18,7 @@ const EVERYBODY: (Ipv4Addr, u16) = (Ipv4Addr::BROADCAST, PORT);
 const FLOOD: u32 = 20_000;
 
 /// A broadcast socket on the third machine.
-fn stranger(pair: &Pair) -> UdpSocket {
+fn stranger(pair: &Cluster) -> UdpSocket {
     pair.lab
         .client(STRANGER)
         .run(|| {
@@ -141,14 +141,14 @@ impl Flood {
     }
 }
 
-fn counter(pair: &Pair, node: &str, names: &[&str]) -> u64 {
+fn counter(pair: &Cluster, node: &str, names: &[&str]) -> u64 {
     let counters = pair.status(node)["counters"].clone();
     names.iter().map(|name| counters[*name].as_u64().expect("a counter")).sum()
 }
 
 #[test]
 fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let socket = stranger(&pair);
     let heard = capture(&socket, ms(1000));
     let forger = Forger::new(heard);
@@ -200,7 +200,7 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
 
 #[test]
 fn a_flood_does_not_keep_a_dead_node_alive() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let socket = stranger(&pair);
     let forger = Forger::new(capture(&socket, ms(1000)));
     let theirs = pair.mark("laptop");
@@ -214,7 +214,7 @@ fn a_flood_does_not_keep_a_dead_node_alive() {
 
 #[test]
 fn noise_on_the_serial_cable_changes_nothing() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let baseline = pair.baseline();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     let cable = pair.lab.cable(0).unwrap();
@@ -265,7 +265,7 @@ fn replayed_frames_of_a_dead_peer_do_not_fool_a_booting_node() {
         paths: &[super::scene::Path::Lan, super::scene::Path::Crossover],
         ..Setup::default()
     };
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     let networks = [LAN, CROSSOVER];
     for network in networks {
         pair.lab.relay(network).unwrap().record();

@@ -1,12 +1,12 @@
 //! Failing fence devices: they are reported before they are needed, and never justify a takeover.
-use super::scene::Pair;
-use crate::world::{GROUP, VIRTUAL};
+use super::scene::Cluster;
+use crate::world::GROUP;
 use latido_lab::wait;
 use std::time::Duration;
 
 #[test]
 fn a_failed_self_test_is_reported_before_the_device_is_needed() {
-    let pair = Pair::running();
+    let pair = Cluster::running();
     let safe = |wanted: bool| {
         pair.wait_status("laptop", format!("safe: {wanted}"), |status| {
             (status["quorum"]["safe"] == wanted).then(|| status["quorum"]["why"].clone())
@@ -32,19 +32,19 @@ fn a_failed_self_test_is_reported_before_the_device_is_needed() {
 
 #[test]
 fn a_failed_device_blocks_the_takeover_until_confirm_dead() {
-    let pair = Pair::running();
+    let pair = Cluster::running();
     pair.break_strip(true);
     pair.cut_power("pi");
     let text = pair.wait_problem("laptop", &["pi is unreachable and could not be fenced"]);
     assert!(text.contains("takeover is blocked"), "{text}");
     assert!(text.contains("the strip does not answer"), "{text}");
     assert!(text.contains("latido confirm-dead pi"), "{text}");
-    let taken = || pair.holders(VIRTUAL).first().cloned();
+    let taken = || pair.holders().first().cloned();
     wait::never(Duration::from_secs(3), "a takeover without proof", taken).unwrap();
     let (code, said) = pair.latido("laptop", &["confirm-dead", "pi"]);
     assert_eq!(code, 1, "{said}");
     assert!(said.contains("you are confirming that pi is off"), "{said}");
-    assert!(pair.holders(VIRTUAL).is_empty(), "it only told what that means");
+    assert!(pair.holders().is_empty(), "it only told what that means");
     pair.latido_ok("laptop", &["confirm-dead", "pi", "--yes-really"]);
     pair.wait_owner("laptop");
     assert_eq!(pair.fence_of("laptop", "pi")["proof"], "word");
@@ -59,7 +59,7 @@ fn a_failed_device_blocks_the_takeover_until_confirm_dead() {
 
 #[test]
 fn a_recovered_device_is_used_automatically() {
-    let pair = Pair::running();
+    let pair = Cluster::running();
     pair.break_strip(true);
     pair.cut_power("pi");
     pair.wait_problem("laptop", &["pi is unreachable and could not be fenced"]);

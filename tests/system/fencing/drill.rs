@@ -1,10 +1,10 @@
 //! Tests of `latido drill --yes-really power`, which tries the fence device on the other node.
-use super::scene::Pair;
+use super::scene::Cluster;
 use crate::world::GROUP;
 
 #[test]
 fn the_drill_cuts_the_other_nodes_power_and_waits_for_its_return() {
-    let pair = Pair::running();
+    let pair = Cluster::running();
     let args = ["drill", "--json", "--yes-really", "power"];
     let text = pair.latido_ok("laptop", &args);
     // The node's group was moved away before the power cut, and back afterwards.

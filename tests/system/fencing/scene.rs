@@ -1,10 +1,8 @@
 //! A pair on a power strip that both nodes control.
 use crate::world::{Config, Link, PROGRAM, Scene, VIRTUAL, node_of};
-use latido_lab::client::LabClient;
 use latido_lab::outlet::{OutletAnswer, Outlets};
 use latido_lab::{CROSSOVER, LAN};
 use serde_json::Value;
-use std::ops::Deref;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -44,7 +42,7 @@ esac
 
 /// The state shared by the power strip and the test.
 pub(crate) struct PowerStrip {
-    scene: Scene,
+    scene: Arc<Scene>,
     /// All links between the nodes are cut, even after a node reboots.
     cut: AtomicBool,
     /// The power strip fails every command.
@@ -53,20 +51,12 @@ pub(crate) struct PowerStrip {
 }
 
 /// The pair, its power strip and a client.
-pub(crate) struct Pair {
-    // Dropped in this order, because the client and the power strip use the nodes.
-    client: Option<LabClient>,
+pub(crate) type Cluster = crate::world::Cluster<ServedStrip>;
+
+/// The power strip, and the server that takes its commands.
+pub(crate) struct ServedStrip {
     _outlets: Outlets,
     strip: Arc<PowerStrip>,
-    pub(crate) begun: Instant,
-}
-
-impl Deref for Pair {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.strip.scene
-    }
 }
 
 impl PowerStrip {
@@ -107,16 +97,16 @@ impl PowerStrip {
     }
 }
 
-impl Pair {
+impl Cluster {
     /// A running pair with a client. `pi` owns the group, and the fence devices have passed their
     /// self-test.
-    pub(crate) fn running() -> Pair {
-        Pair::with("rule = \"fencing\"")
+    pub(crate) fn running() -> Cluster {
+        Cluster::with("rule = \"fencing\"")
     }
 
-    /// Like [`Pair::running`], with these lines in `[quorum]`.
-    pub(crate) fn with(quorum: &str) -> Pair {
-        let scene = Scene::pair();
+    /// Like [`Cluster::running`], with these lines in `[quorum]`.
+    pub(crate) fn with(quorum: &str) -> Cluster {
+        let scene = Arc::new(Scene::pair());
         let socket = scene.lab.dir().join("outlets");
         let text = Config { quorum, ..CONFIG }
             .replace("PROGRAM", PROGRAM)
@@ -127,7 +117,7 @@ impl Pair {
             scene.write(node, "init.d/stubborn", STUBBORN);
         }
         let strip = Arc::new(PowerStrip {
-            scene,
+            scene: scene.clone(),
             cut: AtomicBool::new(false),
             broken: AtomicBool::new(false),
             orders: Mutex::default(),
@@ -135,7 +125,7 @@ impl Pair {
         let shared = Arc::clone(&strip);
         let outlets = Outlets::serve(&socket, move |action, node| shared.switch(action, node));
         let outlets = outlets.unwrap();
-        let mut pair = Pair { client: None, _outlets: outlets, strip, begun: Instant::now() };
+        let mut pair = Cluster::of(scene, ServedStrip { _outlets: outlets, strip });
         pair.start_and_settle();
         for node in ["pi", "laptop"] {
             pair.wait_status(node, "the device is tested", |status| {
@@ -143,14 +133,9 @@ impl Pair {
                 (peer["fence"]["devices"][0]["test"] == "passed").then_some(())
             });
         }
-        pair.client = Some(pair.slow_client());
-        pair.served_by("pi");
+        pair.add_client(latido_lab::CLIENT, pair.slow_client());
+        pair.answered_by("pi");
         pair
-    }
-
-    /// Waits until the client is answered by `node`.
-    pub(crate) fn served_by(&self, node: &str) {
-        self.answered_by(self.client.as_ref().expect("a client was started"), node);
     }
 
     /// Waits until `owner` is the only holder of the address and reports the group as running.
@@ -158,30 +143,30 @@ impl Pair {
         self.wait_status(owner, format!("{owner} alone runs the group"), |status| {
             self.is_sole_owner(owner, status).then_some(())
         });
-        self.served_by(owner);
+        self.answered_by(owner);
     }
 
     /// The commands that the power strip has received, except self-tests.
     pub(crate) fn strip_commands(&self) -> Vec<String> {
-        self.strip.orders.lock().unwrap().iter().map(|(_, order)| order.clone()).collect()
+        self.setup.strip.orders.lock().unwrap().iter().map(|(_, order)| order.clone()).collect()
     }
 
     /// When the power strip first received this command.
     pub(crate) fn command_time(&self, order: &str) -> Instant {
-        let orders = self.strip.orders.lock().unwrap();
+        let orders = self.setup.strip.orders.lock().unwrap();
         let found = orders.iter().find(|(_, one)| one == order);
         found.unwrap_or_else(|| panic!("nobody said `{order}`: {orders:?}")).0
     }
 
     /// Makes the power strip fail, or work again.
     pub(crate) fn break_strip(&self, broken: bool) {
-        self.strip.broken.store(broken, Ordering::Release);
+        self.setup.strip.broken.store(broken, Ordering::Release);
     }
 
     /// Cuts or restores every path between the nodes. Clients can still reach both nodes.
     pub(crate) fn cut_paths(&self, cut: bool) {
-        self.strip.cut.store(cut, Ordering::Release);
-        self.strip.apply_cut();
+        self.setup.strip.cut.store(cut, Ordering::Release);
+        self.setup.strip.apply_cut();
     }
 
     /// The fencing state of `other` in the status of `node`.

@@ -1,12 +1,12 @@
 //! Tests of which node is fenced when, and that nothing runs twice.
-use super::scene::Pair;
+use super::scene::Cluster;
 use crate::world::{GROUP, VIRTUAL};
 use latido_lab::wait;
 use std::time::Duration;
 
 /// Asserts that `owner` got the address only after the power strip received the command to switch
 /// the other node off.
-fn taken_after_off(pair: &Pair, owner: &str, off: &str) {
+fn taken_after_off(pair: &Cluster, owner: &str, off: &str) {
     let taken = pair.lab.ownership().of(VIRTUAL).last().expect("it was taken").clone();
     assert_eq!(taken.node, owner);
     assert!(taken.from > pair.command_time(off), "it was taken before {off}");
@@ -15,7 +15,7 @@ fn taken_after_off(pair: &Pair, owner: &str, off: &str) {
 
 #[test]
 fn a_power_cut_is_confirmed_before_the_group_is_taken() {
-    let pair = Pair::running();
+    let pair = Cluster::running();
     pair.cut_power("pi");
     pair.wait_owner("laptop");
     taken_after_off(&pair, "laptop", "off pi");
@@ -23,7 +23,7 @@ fn a_power_cut_is_confirmed_before_the_group_is_taken() {
     pair.met();
     pair.settled(GROUP, "laptop");
     assert_eq!(pair.strip_commands(), ["off pi", "on pi"]);
-    assert_eq!(pair.holders(VIRTUAL), ["laptop"]);
+    assert_eq!(pair.holders(), ["laptop"]);
     pair.assert_no_overlap();
     let fence = pair.fence_of("laptop", "pi");
     assert_eq!(fence["last"]["confirmed"], true, "{fence}");
@@ -32,7 +32,7 @@ fn a_power_cut_is_confirmed_before_the_group_is_taken() {
 
 #[test]
 fn a_frozen_owner_is_fenced_and_rejoins() {
-    let pair = Pair::running();
+    let pair = Cluster::running();
     pair.node("pi").freeze();
     pair.wait_owner("laptop");
     taken_after_off(&pair, "laptop", "off pi");
@@ -44,7 +44,7 @@ fn a_frozen_owner_is_fenced_and_rejoins() {
 
 #[test]
 fn in_a_partition_the_owner_fences_first_and_its_peer_waits() {
-    let pair = Pair::running();
+    let pair = Cluster::running();
     pair.cut_paths(true);
     pair.wait("laptop to be shot and switched on again", || {
         (pair.strip_commands() == ["off laptop", "on laptop"]).then_some(())
@@ -53,9 +53,9 @@ fn in_a_partition_the_owner_fences_first_and_its_peer_waits() {
     // why.
     let text = pair.wait_problem("laptop", &["pi has not been seen since this node started"]);
     assert!(text.contains("latido confirm-dead pi"), "{text}");
-    let moved = || (pair.holders(VIRTUAL) != ["pi"]).then(|| pair.holders(VIRTUAL));
+    let moved = || (pair.holders() != ["pi"]).then(|| pair.holders());
     wait::never(Duration::from_secs(4), "another owner", moved).unwrap();
-    pair.served_by("pi");
+    pair.answered_by("pi");
     pair.cut_paths(false);
     pair.met();
     pair.settled(GROUP, "pi");
@@ -66,7 +66,7 @@ fn in_a_partition_the_owner_fences_first_and_its_peer_waits() {
 
 #[test]
 fn a_node_whose_stop_fails_is_fenced_by_its_peer() {
-    let pair = Pair::running();
+    let pair = Cluster::running();
     pair.make_stop_fail("pi");
     let (code, said) = pair.latido("pi", &["standby", "--wait", "1"]);
     assert_eq!(code, 1, "{said}");
@@ -79,7 +79,7 @@ fn a_node_whose_stop_fails_is_fenced_by_its_peer() {
 
 #[test]
 fn a_node_whose_stop_fails_fences_itself_if_configured() {
-    let pair = Pair::with("rule = \"assume-dead\"\nstop_failure = \"reset\"");
+    let pair = Cluster::with("rule = \"assume-dead\"\nstop_failure = \"reset\"");
     pair.make_stop_fail("pi");
     // A command-line client would be killed along with the node that it waits on.
     let reply = pair.node("pi").ask(&serde_json::json!({ "command": "standby" })).unwrap();
@@ -94,7 +94,7 @@ fn a_node_whose_stop_fails_fences_itself_if_configured() {
 
 #[test]
 fn manual_fencing_needs_confirmation() {
-    let pair = Pair::running();
+    let pair = Cluster::running();
     let (code, said) = pair.latido("pi", &["fence", "laptop"]);
     assert_eq!(code, 1, "{said}");
     assert!(said.contains("would power-cycle laptop"), "{said}");

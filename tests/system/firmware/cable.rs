@@ -1,10 +1,10 @@
 //! The provisioning protocol on the cable before a board is a witness.
-use super::scene::{Board, Site};
+use super::scene::{Board, Cluster};
 use crate::witness::scene::WITNESS;
 
 #[test]
 fn a_board_can_be_provisioned_only_once() {
-    let site = Site::new(Board::Qemu);
+    let site = Cluster::new(Board::Qemu);
     let (code, said) = site.board_tool("pi", "identify", &[]);
     assert_eq!(code, 0, "{said}");
     assert!(said.contains("mps2-an385") && said.contains("start 1 (power came on)"), "{said}");

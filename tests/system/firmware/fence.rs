@@ -1,6 +1,6 @@
 //! The board's relays: they cut the power of a hung node, at the request of the lease holder.
-use super::scene::Site;
-use crate::world::{GROUP, NODES, VIRTUAL};
+use super::scene::Cluster;
+use crate::world::{GROUP, NODES};
 use std::time::{Duration, Instant};
 
 /// How long the board waits after booting, and after a cut, before it fences the other node.
@@ -11,7 +11,7 @@ const AT_REST: [bool; 2] = [false, false];
 
 #[test]
 fn a_hung_node_is_fenced_before_its_service_starts_elsewhere() {
-    let site = Site::fencing();
+    let site = Cluster::fencing();
     for node in NODES {
         site.wait_status(node, "the relay is tested", |status| {
             let peer = status["nodes"].as_array()?.iter().find(|one| one["me"] == false)?;
@@ -57,12 +57,12 @@ fn a_hung_node_is_fenced_before_its_service_starts_elsewhere() {
 
 #[test]
 fn the_board_fences_only_for_the_owner_and_restores_power_on_reset() {
-    let site = Site::fencing();
+    let site = Cluster::fencing();
     site.wait_uptime(HOLD);
     // A request from a node without a lease is refused.
     let (code, said) = site.latido("laptop", &["fence", "pi", "--yes-really"]);
     assert!(code == 1 && said.contains("from a node whose lease it voted for"), "{said}");
-    assert_eq!((site.relays(), site.holders(VIRTUAL)), (AT_REST, vec!["pi".to_owned()]));
+    assert_eq!((site.relays(), site.holders()), (AT_REST, vec!["pi".to_owned()]));
     site.latido_ok("pi", &["fence", "laptop", "--yes-really"]);
     site.wait("the relay of laptop", || (site.relays() == [true, false]).then_some(()));
     site.qmp("system_reset");

@@ -6,11 +6,9 @@
 //!                     └─UART1 board UART2─┘     the board: QEMU's mps2-an385
 //! ```
 use super::qemu::{self, QEMU};
-use crate::witness::scene::{self as trio, LanClient, WITNESS};
-use crate::world::stalls::Stalls;
+use crate::witness::scene::{self as trio, WITNESS};
 use crate::world::{
-    GROUP, Link, NODES, PROGRAM, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine,
-    machine, port,
+    GROUP, Link, NODES, PROGRAM, Scene, SceneBuilder, VIRTUAL, lan_machine, machine, port,
 };
 use latido_lab::cable::CableEnd;
 use latido_lab::{CLIENT, wait};
@@ -20,7 +18,7 @@ use std::fs;
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// The margin on top of the bound, for latency, scheduling, adding the address and polling. The
 /// emulator also needs three thread wake-ups for each byte.
@@ -40,16 +38,7 @@ pub(crate) enum Board {
 }
 
 /// The nodes and the board.
-pub(crate) struct Site {
-    // Declared first, so that requests stop before the nodes are removed.
-    caller: LanClient,
-    board: Board,
-    scene: Scene,
-    stalls: Stalls,
-    pub(crate) bound: Duration,
-}
-
-deref_to_scene!(Site);
+pub(crate) type Cluster = crate::world::Cluster<Board>;
 
 /// The path of a firmware image from `boards/build`.
 fn firmware(name: &str) -> PathBuf {
@@ -81,14 +70,14 @@ fn machines() -> Scene {
         .build()
 }
 
-impl Site {
+impl Cluster {
     /// A site with an unprovisioned board. No daemon runs yet.
-    pub(crate) fn new(board: Board) -> Site {
-        Site::with(board, |text| text)
+    pub(crate) fn new(board: Board) -> Cluster {
+        Cluster::with(board, |text| text)
     }
 
-    /// Like [`Site::new`], with `change` applied to the configuration.
-    fn with(board: Board, change: impl Fn(String) -> String) -> Site {
+    /// Like [`Cluster::new`], with `change` applied to the configuration.
+    fn with(board: Board, change: impl Fn(String) -> String) -> Cluster {
         let scene = machines();
         scene.serve(VIRTUAL);
         let links = [Link::Udp("eth1"), Link::Serial(115_200)];
@@ -97,36 +86,35 @@ impl Site {
         let text = text.replace("interval = \"50ms\"", "interval = \"100ms\"");
         scene.recorder("init.d", "db");
         scene.toml(&change(text));
-        let bound = trio::bound(&scene);
-        let caller = LanClient::start(&scene);
-        let site = Site { caller, board, scene, stalls: Stalls::start(), bound };
+        assert_eq!(scene.summary()["witnesses"][0], WITNESS);
+        let site = Cluster::of(scene, board).timed(ALLOWANCE).watched();
         fs::write(site.flash(), [0xFF; FLASH_LEN]).expect("a flash");
         site.power_board();
         site
     }
 
     /// A running site: `pi` owns the group and has the board's vote.
-    pub(crate) fn running() -> Site {
-        Site::running_on(Board::Qemu)
+    pub(crate) fn running() -> Cluster {
+        Cluster::running_on(Board::Qemu)
     }
 
-    /// Like [`Site::running`], with the given board.
-    pub(crate) fn running_on(board: Board) -> Site {
-        Site::new(board).provision_and_start()
+    /// Like [`Cluster::running`], with the given board.
+    pub(crate) fn running_on(board: Board) -> Cluster {
+        Cluster::new(board).provision_and_start()
     }
 
     /// A running site with relays on the board, and a service that only fencing can stop.
-    pub(crate) fn fencing() -> Site {
+    pub(crate) fn fencing() -> Cluster {
         let address = "stop_timeout = \"100ms\" }";
         let service =
             "{ service = \"db\", script_dirs = [\"{dir}/init.d\"], stop_timeout = \"500ms\" }";
         let fence = format!("\n[[fence]]\nnodes = {NODES:?}\nwitness = \"{WITNESS}\"\n");
         let change =
             |text: String| text.replace(address, &format!("{address}, {service}")) + &fence;
-        Site::with(Board::Qemu, change).provision_and_start()
+        Cluster::with(Board::Qemu, change).provision_and_start()
     }
 
-    fn provision_and_start(self) -> Site {
+    fn provision_and_start(self) -> Cluster {
         let site = self;
         let (code, said) = site.provision("pi", &[]);
         assert_eq!(code, 0, "{said}");
@@ -149,7 +137,7 @@ impl Site {
 
     /// Starts the board's emulator.
     pub(crate) fn power_board(&self) {
-        let command = match self.board {
+        let command = match self.setup {
             Board::Qemu => self.qemu(),
             Board::Pico => self.rp2040js(),
         };
@@ -157,8 +145,8 @@ impl Site {
         let real_time = ["chrt", "--rr", "1"].map(str::to_owned).into_iter();
         let node = self.node(WITNESS);
         node.spawn("board", real_time.chain(command)).unwrap_or_else(|why| panic!("{why}"));
-        self.wait(format!("the emulator of {:?} to run (is it installed?)", self.board), || {
-            match self.board {
+        self.wait(format!("the emulator of {:?} to run (is it installed?)", self.setup), || {
+            match self.setup {
                 Board::Qemu => UnixStream::connect(self.control()).ok().map(drop),
                 Board::Pico => self.board().map(drop),
             }
@@ -295,32 +283,19 @@ impl Site {
         board.is_object().then_some(board)
     }
 
-    /// Asserts that a takeover stayed within the bound from `latido check`, allowing for stalls of
-    /// the host.
-    pub(crate) fn assert_within_bound(&self, what: &str, since: Instant, until: Instant) {
-        let (bound, stalled) = (self.bound, self.stalls.worst(since, until));
-        println!("{what} after {:?}; bound {bound:?}, stalled {stalled:?}", until - since);
-        self.stalls.assert_within(what, since, until, bound + ALLOWANCE);
-    }
-
     /// Waits until no node has the address, and asserts that none takes it within the takeover
     /// bound.
     pub(crate) fn assert_no_holder(&self) {
-        self.wait("the address to go", || self.holders(VIRTUAL).is_empty().then_some(()));
+        self.wait("the address to go", || self.holders().is_empty().then_some(()));
         self.assert_holder_stays(None, self.bound);
     }
 
     /// Asserts that at most one node has the address during `period`.
     pub(crate) fn assert_at_most_one_holder(&self, period: Duration) {
         wait::never(period, "two nodes have the address", || {
-            let holders = self.holders(VIRTUAL);
+            let holders = self.holders();
             (holders.len() > 1).then_some(holders)
         })
         .unwrap();
-    }
-
-    /// Asserts that the client's answers never showed two owners.
-    pub(crate) fn assert_single_owner(&self) {
-        self.caller.assert_single_owner(&self.scene);
     }
 }

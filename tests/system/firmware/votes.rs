@@ -1,6 +1,6 @@
 //! Tests of the board's vote. A failure of the board may delay a takeover, but never causes a
 //! second owner.
-use super::scene::{Board, LONG, Site};
+use super::scene::{Board, Cluster, LONG};
 use crate::witness::scene::WITNESS;
 use crate::world::{GROUP, NODES, PROGRAM, key_file};
 use latido_lab::cable::CableEnd;
@@ -8,7 +8,7 @@ use rustix::process::Signal;
 
 #[test]
 fn a_power_cut_of_the_owner_causes_a_takeover() {
-    let site = Site::running();
+    let site = Cluster::running();
     let cut = site.cut_power("pi");
     let taken = site.taken_by("laptop");
     site.assert_within_bound("taken over", cut, taken);
@@ -31,7 +31,7 @@ fn a_power_cut_of_the_owner_causes_a_takeover() {
 
 #[test]
 fn the_firmware_fits_in_the_boards_memory() {
-    let site = Site::running();
+    let site = Cluster::running();
     let from = site.cut_power("pi");
     site.assert_within_bound("taken over", from, site.taken_by("laptop"));
     // No daemon is running on `pi` now, so its serial line is free for the query.
@@ -47,7 +47,7 @@ fn the_firmware_fits_in_the_boards_memory() {
 
 #[test]
 fn whichever_cable_is_cut_there_is_one_owner() {
-    let site = Site::running();
+    let site = Cluster::running();
     // Cut the link between the nodes: each sees only the board.
     site.node("laptop").set_cable("pair", false).unwrap();
     for (node, peer) in [(NODES[0], NODES[1]), (NODES[1], NODES[0])] {
@@ -86,7 +86,7 @@ fn whichever_cable_is_cut_there_is_one_owner() {
 
 #[test]
 fn a_board_that_is_reset_or_loses_power_moves_nothing() {
-    let site = Site::running();
+    let site = Cluster::running();
     let starts = |cause: &str, count: u64| {
         for node in NODES {
             site.wait_status(node, format!("the board's start {count}"), |status| {
@@ -113,7 +113,7 @@ fn a_board_that_is_reset_or_loses_power_moves_nothing() {
 
 #[test]
 fn a_frozen_board_moves_nothing() {
-    let site = Site::running();
+    let site = Cluster::running();
     let board = site.board().expect("a board");
     let node = site.node(WITNESS);
     // In the first freeze, the board's clock and watchdog keep running.
@@ -137,7 +137,7 @@ fn a_frozen_board_moves_nothing() {
 
 #[test]
 fn noise_on_the_serial_lines_is_harmless() {
-    let site = Site::running();
+    let site = Cluster::running();
     let noise: Vec<u8> = (0..3000_u32).map(|at| (at * 197 % 251) as u8).collect();
     let mut runs = vec![noise, vec![0x55; 3000], vec![0; 500], vec![0xFF; 3000]];
     // Unexpected provisioning frames, whole and truncated.
@@ -158,7 +158,7 @@ fn noise_on_the_serial_lines_is_harmless() {
 
 #[test]
 fn a_duplicate_witness_causes_no_second_owner() {
-    let site = Site::running();
+    let site = Cluster::running();
     let node = site.node("twin");
     site.write("twin", "keys", &key_file());
     let cluster = format!("test={}", node.dir().join("keys").display());
@@ -180,7 +180,7 @@ fn a_duplicate_witness_causes_no_second_owner() {
 #[test]
 #[ignore = "needs the emulator rp2040js from npm: ./test --help says how"]
 fn the_pico_votes_too() {
-    let site = Site::running_on(Board::Pico);
+    let site = Cluster::running_on(Board::Pico);
     site.cut_power("pi");
     // Do not check the time bound, because the emulator is slower than the chip.
     site.taken_by("laptop");

@@ -1,5 +1,5 @@
 //! Split brain: how long it lasts with and without the guards, and how it is reported.
-use super::scene::{Pair, Setup};
+use super::scene::{Cluster, Setup};
 use crate::world::ms;
 use crate::world::safety::Overlap;
 use latido_lab::wait;
@@ -26,7 +26,7 @@ const LASTS: Duration = Duration::from_secs(4);
 fn two_owners(cut: Cut, guards: bool) -> (Duration, usize) {
     let settle = guards.then_some(ms(1_500));
     let lan = cut != Cut::Heartbeats;
-    let pair = Pair::running(Setup { lan, probe: guards, settle, ..Setup::default() });
+    let pair = Cluster::running(Setup { lan, probe: guards, settle, ..Setup::default() });
     let begin = Instant::now();
     let apply = |on| match cut {
         Cut::Heartbeats => pair.cut_crossover_and_serial(on),
@@ -71,7 +71,7 @@ fn the_guards_limit_the_duration_of_a_split_brain() {
 
 #[test]
 fn only_the_node_on_the_clients_side_of_a_partition_serves_them() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     pair.safety.set(Overlap::Silent);
     pair.isolate("pi", true);
     pair.answered_by("laptop");
@@ -82,7 +82,7 @@ fn only_the_node_on_the_clients_side_of_a_partition_serves_them() {
 
 #[test]
 fn both_nodes_report_the_owners_and_duration_of_a_split_brain() {
-    let pair = Pair::running(Setup { settle: None, ..Setup::default() });
+    let pair = Cluster::running(Setup { settle: None, ..Setup::default() });
     let from = ["pi", "laptop"].map(|node| pair.end_of_log(node));
     let begin = Instant::now();
     pair.safety.set(Overlap::Allowed);

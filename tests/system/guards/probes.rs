@@ -1,5 +1,5 @@
 //! Probing of the LAN before a silent node is presumed dead.
-use super::scene::{Pair, Setup};
+use super::scene::{Cluster, Setup};
 use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, ms};
 use latido_lab::wait;
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 #[test]
 fn lost_heartbeats_move_nothing_while_the_owner_answers_on_the_lan() {
-    let pair = Pair::running(Setup { lan: false, settle: None, ..Setup::default() });
+    let pair = Cluster::running(Setup { lan: false, settle: None, ..Setup::default() });
     let (begin, from) = (Instant::now(), pair.end_of_log("laptop"));
     pair.cut_crossover_and_serial(true);
     // The MAC address is that of the owner's interface in the lab.
@@ -38,7 +38,7 @@ fn lost_heartbeats_move_nothing_while_the_owner_answers_on_the_lan() {
 
 #[test]
 fn an_owner_that_goes_down_while_its_heartbeats_are_lost_is_taken_over() {
-    let pair = Pair::running(Setup { lan: false, settle: None, ..Setup::default() });
+    let pair = Cluster::running(Setup { lan: false, settle: None, ..Setup::default() });
     let from = pair.end_of_log("laptop");
     pair.cut_crossover_and_serial(true);
     pair.logged("laptop", from, &["heartbeats lost, but the peer still answers"]);
@@ -49,7 +49,7 @@ fn an_owner_that_goes_down_while_its_heartbeats_are_lost_is_taken_over() {
 
 #[test]
 fn a_frozen_owner_is_taken_over_once_its_kernel_is_silent() {
-    let pair = Pair::running(Setup { settle: None, ..Setup::default() });
+    let pair = Cluster::running(Setup { settle: None, ..Setup::default() });
     pair.safety.set(Overlap::Silent);
     // Not the time that `freeze` returns: on a busy machine the heartbeats end long before that.
     let frozen = Instant::now();
@@ -73,7 +73,7 @@ fn a_power_cut_is_taken_over_with_and_without_the_probe() {
         for _ in 0..5 {
             let setup =
                 Setup { interval: ms(10), dead: ms(60), probe, settle: None, ..Setup::default() };
-            let pair = Pair::running(setup);
+            let pair = Cluster::running(setup);
             let cut = pair.cut_power("pi");
             pair.wait_sole_owner("laptop");
             pair.answered_by("laptop");

@@ -1,12 +1,12 @@
 //! Reference hosts: a node that has lost connectivity neither keeps nor takes a group.
-use super::scene::{GATEWAY, Pair, Setup};
+use super::scene::{Cluster, GATEWAY, Setup};
 use crate::world::ms;
 use latido_lab::{CLIENT, wait};
 use std::time::{Duration, Instant};
 
 #[test]
 fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let (begin, from) = (Instant::now(), pair.end_of_log("pi"));
     // The owner cannot reach its clients; all links between the nodes still work.
     for other in [CLIENT, GATEWAY] {
@@ -35,7 +35,7 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
 fn a_flapping_reference_moves_nothing() {
     // Each cut must be shorter than this, even if the test is slow to end it.
     let settle = ms(5_000);
-    let pair = Pair::running(Setup { settle: Some(settle), ..Setup::default() });
+    let pair = Cluster::running(Setup { settle: Some(settle), ..Setup::default() });
     let begin = Instant::now();
     while begin.elapsed() < settle + ms(1_500) {
         pair.cut("pi", GATEWAY, true);
@@ -68,7 +68,7 @@ fn a_flapping_reference_moves_nothing() {
 
 #[test]
 fn an_isolated_node_takes_nothing_over() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let (begin, from) = (Instant::now(), pair.end_of_log("laptop"));
     pair.isolate("laptop", true);
     pair.logged(
@@ -92,7 +92,7 @@ fn an_isolated_node_takes_nothing_over() {
 #[test]
 fn a_node_that_boots_alone_needs_the_router_but_not_the_internet() {
     for hosts in ["\"192.0.2.53\"", "\"provider.invalid\""] {
-        let pair = Pair::off(Setup { hosts, initial_dead: ms(1_000), ..Setup::default() });
+        let pair = Cluster::off(Setup { hosts, initial_dead: ms(1_000), ..Setup::default() });
         pair.cut_power("pi");
         pair.isolate("laptop", true);
         pair.start("laptop");
@@ -120,7 +120,7 @@ fn a_node_that_boots_alone_needs_the_router_but_not_the_internet() {
 
 #[test]
 fn a_takeover_after_a_power_cut_is_not_held_back_by_references() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     pair.cut_power("pi");
     pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");

@@ -1,17 +1,17 @@
 //! The router as the control, on a pair that has no check and no reference host.
-use super::scene::{GATEWAY, Pair, Setup};
+use super::scene::{Cluster, GATEWAY, Setup};
 use crate::world::{NODES, group_of, ms};
 use latido_lab::{CLIENT, wait};
 use std::time::Instant;
 
-fn routed_pair(lan: bool) -> Pair {
-    let pair = Pair::running(Setup { lan, settle: None, ..Setup::default() });
+fn routed_pair(lan: bool) -> Cluster {
+    let pair = Cluster::running(Setup { lan, settle: None, ..Setup::default() });
     NODES.iter().for_each(|node| pair.ip(node, "route replace default via 10.77.0.254"));
     pair
 }
 
 /// Makes a node's switch port pass nothing. Its carrier stays, as that of a bridge or a bond does.
-fn kill_port(pair: &Pair, node: &str) {
+fn kill_port(pair: &Cluster, node: &str) {
     for other in [CLIENT, GATEWAY, "pi", "laptop"].into_iter().filter(|other| *other != node) {
         pair.cut(node, other, true);
     }

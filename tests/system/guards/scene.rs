@@ -1,14 +1,10 @@
 //! A pair whose LAN has a client, and a gateway that serves as the reference host.
-use crate::world::{
-    Config, GROUP, Link, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine, ms,
-};
-use latido_lab::client::LabClient;
+use crate::world::{Config, GROUP, Link, SceneBuilder, VIRTUAL, lan_machine, ms};
 use latido_lab::impostor::Impostor;
 use latido_lab::relay::{Impairment, RelaySwitch};
 use latido_lab::{CLIENT, CROSSOVER, LAN, Switch};
 use serde_json::Value;
-use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 pub(crate) const GATEWAY: &str = "gateway";
 
@@ -49,18 +45,11 @@ impl Setup {
 }
 
 /// A pair in which `pi` owns the group, with a client.
-pub(crate) struct Pair {
-    // Declared first, so that requests stop before the nodes are removed.
-    client: LabClient,
-    scene: Scene,
-    pub(crate) setup: Setup,
-}
+pub(crate) type Cluster = crate::world::Cluster<Setup>;
 
-deref_to_scene!(Pair);
-
-impl Pair {
-    pub(crate) fn running(setup: Setup) -> Pair {
-        let pair = Pair::off(setup);
+impl Cluster {
+    pub(crate) fn running(setup: Setup) -> Cluster {
+        let pair = Cluster::off(setup);
         pair.start_and_settle();
         pair.answered_by("pi");
         for node in ["pi", "laptop"] {
@@ -70,13 +59,14 @@ impl Pair {
     }
 
     /// Creates a pair without starting its daemons.
-    pub(crate) fn off(setup: Setup) -> Pair {
+    pub(crate) fn off(setup: Setup) -> Cluster {
         let scene =
             SceneBuilder::pair().switch(Switch::Relay).client(lan_machine(GATEWAY, 254)).build();
         scene.serve(VIRTUAL);
         scene.toml(&text(&setup));
-        let client = scene.slow_client();
-        Pair { client, scene, setup }
+        let mut pair = Cluster::of(scene, setup);
+        pair.add_client(CLIENT, pair.slow_client());
+        pair
     }
 
     /// Makes the gateway answer ARP for every address.
@@ -125,10 +115,6 @@ impl Pair {
         }
     }
 
-    pub(crate) fn answered_by(&self, node: &str) -> Instant {
-        self.scene.answered_by(&self.client, node)
-    }
-
     /// Waits until a node reaches exactly `count` references.
     pub(crate) fn wait_references(&self, node: &str, count: usize) {
         self.wait_status(node, format!("{count} references answer"), |status| {
@@ -136,26 +122,6 @@ impl Pair {
             let reached = all.iter().filter(|one| one["reached"] == true).count();
             (reached == count && all.iter().all(|one| one["reached"] != Value::Null)).then_some(())
         });
-    }
-
-    pub(crate) fn holders(&self) -> Vec<String> {
-        self.scene.holders(VIRTUAL)
-    }
-
-    /// The nodes that answered the requests sent after `since`.
-    pub(crate) fn servers_since(&self, since: Instant) -> BTreeSet<String> {
-        let answers = self.client.answers(since, Instant::now());
-        answers.into_iter().filter(|one| one.asked >= since).map(|one| one.server).collect()
-    }
-
-    /// How long both nodes had the address after `since`.
-    pub(crate) fn both_since(&self, since: Instant) -> Duration {
-        self.lab.ownership().held(VIRTUAL, since, Instant::now()).both
-    }
-
-    /// How often a node added the address after `since`.
-    pub(crate) fn arrivals_since(&self, since: Instant) -> usize {
-        self.lab.ownership().held(VIRTUAL, since, Instant::now()).arrivals
     }
 }
 

@@ -1,6 +1,6 @@
 //! Hosts that can be confused with the silent node: a router that answers for every address, and a
 //! reference host that is the node itself. Also the override for a blocked takeover.
-use super::scene::{Pair, Setup};
+use super::scene::{Cluster, Setup};
 use crate::world::ms;
 use crate::world::safety::Overlap;
 use latido_lab::{CLIENT, wait};
@@ -19,7 +19,7 @@ const APART: Setup = Setup {
 #[test]
 fn a_proxy_arp_router_is_reported_and_ignored() {
     for lan in [true, false] {
-        let pair = Pair::off(Setup { lan, ..APART });
+        let pair = Cluster::off(Setup { lan, ..APART });
         // Start the router before the nodes' first survey, because the next survey is a minute
         // later.
         let router = pair.start_proxy_arp();
@@ -54,7 +54,7 @@ fn a_proxy_arp_router_is_reported_and_ignored() {
 
 #[test]
 fn a_node_that_boots_alone_takes_over_despite_proxy_arp() {
-    let pair = Pair::off(APART);
+    let pair = Cluster::off(APART);
     let _router = pair.start_proxy_arp();
     pair.cut_power("pi");
     pair.start("laptop");
@@ -71,7 +71,7 @@ fn a_reference_that_is_the_silent_node_does_not_count() {
         (true, "[\"10.77.0.1\", \"10.77.0.2\"]"),
     ] {
         let setup = Setup { lan, hosts, settle: Some(ms(1_500)), ..APART };
-        let pair = Pair::running(setup);
+        let pair = Cluster::running(setup);
         pair.logged("laptop", 0, &["10.77.0.1", "is the peer or a floating address"]);
         if hosts.contains("254") {
             // The router still lets a node detect that it is isolated.
@@ -91,7 +91,7 @@ fn a_reference_that_is_the_silent_node_does_not_count() {
 #[test]
 fn a_reference_that_is_reached_through_the_silent_node_does_not_count() {
     // The reference host is another address of the owner, and is routed through it.
-    let pair = Pair::off(Setup { hosts: "\"10.88.0.1\"", ..Setup::default() });
+    let pair = Cluster::off(Setup { hosts: "\"10.88.0.1\"", ..Setup::default() });
     for (node, command) in [
         ("pi", "ip address add 10.88.0.1/32 dev lo"),
         ("laptop", "ip route add 10.88.0.1/32 via 10.77.0.1"),
@@ -109,7 +109,7 @@ fn a_reference_that_is_reached_through_the_silent_node_does_not_count() {
 #[test]
 fn confirm_dead_overrides_every_guard() {
     // The owner's address still responds.
-    let pair = Pair::running(APART);
+    let pair = Cluster::running(APART);
     pair.cut_crossover_and_serial(true);
     pair.wait_problem("laptop", &["pi still responds on its addresses"]);
     // The owner is declared dead although it lives.
@@ -118,7 +118,7 @@ fn confirm_dead_overrides_every_guard() {
     // Reference hosts that went down with the owner, whether or not the node ever heard the owner.
     for heard in [true, false] {
         let setup = Setup { settle: Some(ms(1_500)), hosts: "\"10.77.0.254\"", ..APART };
-        let pair = if heard { Pair::running(setup) } else { Pair::off(setup) };
+        let pair = if heard { Cluster::running(setup) } else { Cluster::off(setup) };
         for other in [super::scene::GATEWAY, CLIENT] {
             pair.cut("laptop", other, true);
         }
@@ -135,7 +135,7 @@ fn confirm_dead_overrides_every_guard() {
 
 #[test]
 fn two_nodes_that_boot_together_with_different_keys_have_one_owner() {
-    let pair = Pair::off(Setup { lan: true, ..APART });
+    let pair = Cluster::off(Setup { lan: true, ..APART });
     pair.write("laptop", "keys", &format!("use 1\n1 {}\n", "a5".repeat(32)));
     // Nodes are numbered in name order, so `laptop` is first, unless it boots much later.
     pair.start("laptop");

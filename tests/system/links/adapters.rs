@@ -1,10 +1,10 @@
 //! A link follows the name of its interface to another adapter.
-use super::scene::{Bare, link};
+use super::scene::{Cluster, link};
 
 #[test]
 fn a_link_follows_its_name_to_another_card() {
     for kind in ["ethernet = \"eth1\"", "udp = \"broadcast\"\ninterface = \"eth1\""] {
-        let bare = Bare::new(&(link(kind) + &link("ethernet = \"eth0\"")));
+        let bare = Cluster::new(&(link(kind) + &link("ethernet = \"eth0\"")));
         let ip = |commands: &[&str]| commands.iter().for_each(|it| bare.ip("laptop", it));
         // At first the name belongs to an unconnected interface.
         ip(&["link set eth1 down", "link set eth1 name cabled"]);
@@ -24,7 +24,7 @@ fn a_link_follows_its_name_to_another_card() {
 
 #[test]
 fn an_adapter_that_returns_down_is_brought_up() {
-    let bare = Bare::running(&(link("ethernet = \"eth1\"") + &link("ethernet = \"eth0\"")));
+    let bare = Cluster::running(&(link("ethernet = \"eth1\"") + &link("ethernet = \"eth0\"")));
     bare.ip("laptop", "link set eth1 down");
     bare.ip("laptop", "link set eth1 name unplugged");
     bare.wait_link("pi", "laptop", 0, "down");

@@ -1,32 +1,32 @@
 //! Takeovers in a pair with a single link and no IP addresses between its nodes.
-use super::scene::{Bare, DEAD, disable_ipv6, link};
+use super::scene::{Cluster, DEAD, disable_ipv6, link};
 use crate::world::safety::SafetyCheck;
-use crate::world::{GROUP, PROGRAM, SOON, VIRTUAL};
+use crate::world::{GROUP, PROGRAM, SOON};
 use latido_lab::Pair;
 use latido_lab::pair::{Expect, PairLink, PairSettings};
 use std::path::Path;
 
 /// Cuts the owner's power, and expects the peer to serve. Then the old owner boots and rejoins.
 fn check_takeover(links: &str) {
-    let bare = Bare::running(links);
+    let bare = Cluster::running(links);
     for (node, peer) in [("pi", "laptop"), ("laptop", "pi")] {
         bare.wait_link(node, peer, 0, "up");
     }
     let client = bare.start_client();
-    bare.answered_by(&client, "pi");
+    bare.scene.answered_by(&client, "pi");
 
     bare.cut_power("pi");
-    bare.answered_by(&client, "laptop");
+    bare.scene.answered_by(&client, "laptop");
     bare.settled(GROUP, "laptop");
-    assert_eq!(bare.holders(VIRTUAL), ["laptop"]);
+    assert_eq!(bare.holders(), ["laptop"]);
 
     bare.node("pi").power_on().expect("it was off");
     disable_ipv6(bare.node("pi"));
     bare.start("pi");
     bare.met();
     bare.settled(GROUP, "laptop");
-    bare.answered_by(&client, "laptop");
-    assert_eq!(bare.holders(VIRTUAL), ["laptop"], "one owner, and the one that has it keeps it");
+    bare.scene.answered_by(&client, "laptop");
+    assert_eq!(bare.holders(), ["laptop"], "one owner, and the one that has it keeps it");
 }
 
 #[test]

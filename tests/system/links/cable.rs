@@ -1,7 +1,7 @@
 //! `direct = true`: loss of carrier on a direct cable between two machines.
-use super::scene::{Bare, link};
+use super::scene::{Cluster, link};
 use crate::world::safety::SafetyCheck;
-use crate::world::{GROUP, PROGRAM, SOON, VIRTUAL};
+use crate::world::{GROUP, PROGRAM, SOON};
 use latido_lab::pair::{Expect, PairLink, PairSettings};
 use latido_lab::{CROSSOVER, Pair};
 use std::path::Path;
@@ -75,7 +75,7 @@ fn carrier_loss_on_the_only_link_waits_for_the_dead_time() {
 #[test]
 fn an_interface_taken_down_manually_does_not_mark_the_peer_dead() {
     let links = [link("ethernet = \"eth0\""), link("ethernet = \"eth1\"\ndirect = true")].concat();
-    let bare = Bare::running(&links);
+    let bare = Cluster::running(&links);
     for node in ["pi", "laptop"] {
         bare.ip(node, "link set eth1 down");
         bare.wait_link(node, if node == "pi" { "laptop" } else { "pi" }, 1, "down");
@@ -83,7 +83,7 @@ fn an_interface_taken_down_manually_does_not_mark_the_peer_dead() {
         bare.wait_link(node, if node == "pi" { "laptop" } else { "pi" }, 1, "up");
     }
     bare.settled(GROUP, "pi");
-    assert_eq!(bare.holders(VIRTUAL), ["pi"]);
+    assert_eq!(bare.holders(), ["pi"]);
     let log = std::fs::read_to_string(bare.node("pi").log("daemon")).expect("its log");
     assert!(
         !log.contains("is dead") && !log.contains("probing the peer on all other links"),

@@ -1,6 +1,6 @@
 //! Measurements of the cost of each kind of link, for docs/links.md and benches/README.md. Run
 //! them with `cargo test --test system links::figures -- --ignored --nocapture --test-threads=1`.
-use super::scene::{Bare, link, toml};
+use super::scene::{Cluster, link, toml};
 use latido_config::{ETHERTYPE, Link, Medium, PORT};
 use latido_core::limits::FRAME_MAX;
 use latido_lab::process::usage;
@@ -15,7 +15,7 @@ const PERIOD: Duration = Duration::from_secs(30);
 const EVERY_TYPE: u16 = 3;
 
 /// The distinct sizes of the frames that arrive on `laptop`'s crossover interface.
-fn sizes(bare: &Bare) -> Vec<usize> {
+fn sizes(bare: &Cluster) -> Vec<usize> {
     let socket = bare.node("laptop").inside(|| {
         let socket = packet::PacketSocket::sender().expect("a socket");
         let index = rustix::net::netdevice::name_to_index(&socket, "eth1").expect("eth1");
@@ -38,7 +38,7 @@ fn sizes(bare: &Bare) -> Vec<usize> {
 
 /// Measures the CPU time of `laptop`'s engine, and the number of heartbeats sent in the same
 /// period.
-fn cost(bare: &Bare) -> (Duration, u64) {
+fn cost(bare: &Cluster) -> (Duration, u64) {
     let engine = bare.node("laptop").engine().expect("an engine").pid;
     let sent = || bare.status("laptop")["counters"]["sent"].as_u64().expect("a number");
     let (cpu, before) = (usage(engine).expect("its usage").cpu, sent());
@@ -65,7 +65,7 @@ fn figures_of_each_kind_of_link() {
         ("ethernet", raw),
     ];
     for (name, lines) in kinds {
-        let bare = Bare::new("");
+        let bare = Cluster::new("");
         bare.toml(&toml(&link(&lines)).replace("\"50ms\"", "\"10ms\""));
         for (node, number) in [("pi", 1), ("laptop", 2)] {
             bare.ip(node, &format!("addr add 10.78.0.{number}/24 brd + dev eth1"));
@@ -100,7 +100,7 @@ fn spent() -> f64 {
 fn figures_of_sending_and_receiving() {
     const FRAMES: u32 = 20_000;
     const TAG: u32 = 0x8A5C_1F03;
-    let bare = Bare::new("");
+    let bare = Cluster::new("");
     for (node, number) in [("pi", 1), ("laptop", 2)] {
         bare.ip(node, &format!("addr add 10.78.0.{number}/24 brd + dev eth1"));
     }

@@ -1,5 +1,5 @@
 //! The effects of a firewall on a link, and their limits.
-use super::scene::{Bare, link};
+use super::scene::{Cluster, link};
 use crate::world::GROUP;
 
 #[test]
@@ -8,7 +8,7 @@ fn ip_firewall_rules_block_udp_but_not_raw_ethernet() {
     let tagged = "ethernet = \"eth1\"\nvlan = 42";
     let serial = "serial = \"{serial}\"\nbaud = 115200";
     let links: String = links.into_iter().chain([tagged, serial]).map(link).collect();
-    let bare = Bare::new(&links);
+    let bare = Cluster::new(&links);
     for (node, number) in [("pi", 1), ("laptop", 2)] {
         bare.ip(node, &format!("addr add 10.78.0.{number}/24 brd + dev eth1"));
     }

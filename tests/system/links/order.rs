@@ -1,5 +1,5 @@
 //! Two nodes that list the same links in a different order.
-use super::scene::{Bare, link, toml};
+use super::scene::{Cluster, link, toml};
 use crate::world::GROUP;
 use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
@@ -8,7 +8,7 @@ use rustix::process::Signal;
 fn a_different_link_order_is_reported_with_a_fix() {
     let (raw, serial) = (link("ethernet = \"eth1\""), link("serial = \"{serial}\"\nbaud = 115200"));
     let (here, there) = (format!("{raw}{serial}"), format!("{serial}{raw}"));
-    let bare = Bare::new(&here);
+    let bare = Cluster::new(&here);
     bare.write("laptop", "latido.toml", &toml(&there));
     bare.start_all();
     // While all links work there is no problem, and nothing moves.
@@ -52,6 +52,6 @@ fn checked(files: &[String; 2]) -> (i32, String) {
 }
 
 /// The output of `latido status` on pi, without line breaks.
-fn unwrapped_status(bare: &Bare) -> String {
+fn unwrapped_status(bare: &Cluster) -> String {
     bare.latido("pi", &["status"]).1.split_whitespace().collect::<Vec<_>>().join(" ")
 }

@@ -1,5 +1,5 @@
 //! Two nodes without any IP address between them.
-use crate::world::{Config, GROUP, Link, Scene, SceneBuilder, VIRTUAL, deref_to_scene, node_of};
+use crate::world::{Config, GROUP, Link, SceneBuilder, VIRTUAL, node_of};
 use latido_lab::Node;
 use latido_lab::client::{LabClient, Probe};
 use std::fs;
@@ -9,11 +9,10 @@ use std::time::Duration;
 pub(crate) const DEAD: Duration = Duration::from_secs(1);
 
 /// A pair whose only IP address is the floating one. `pi` is preferred.
-pub(crate) struct Bare {
-    scene: Scene,
-}
+pub(crate) type Cluster = crate::world::Cluster<Unaddressed>;
 
-deref_to_scene!(Bare);
+/// The machines have no addresses of their own.
+pub(crate) struct Unaddressed;
 
 /// The configuration with these links.
 pub(crate) fn toml(links: &str) -> String {
@@ -30,11 +29,11 @@ pub(crate) fn link(lines: &str) -> String {
     Link::Other(lines).to_string()
 }
 
-impl Bare {
+impl Cluster {
     /// Powers on a pair with these links, without starting the daemons.
-    pub(crate) fn new(links: &str) -> Bare {
+    pub(crate) fn new(links: &str) -> Cluster {
         let plan = SceneBuilder::pair().plan.without_addresses();
-        let bare = Bare { scene: SceneBuilder { plan }.build() };
+        let bare = Cluster::of(SceneBuilder { plan }.build(), Unaddressed);
         bare.toml(&toml(links));
         bare.serve(VIRTUAL);
         for node in bare.lab.nodes() {
@@ -44,8 +43,8 @@ impl Bare {
     }
 
     /// A running pair with these links, in which `pi` serves.
-    pub(crate) fn running(links: &str) -> Bare {
-        let bare = Bare::new(links);
+    pub(crate) fn running(links: &str) -> Cluster {
+        let bare = Cluster::new(links);
         bare.start_and_settle();
         bare
     }

@@ -1,5 +1,5 @@
 //! Raw Ethernet: VLAN tags, MAC addresses, deleted interfaces and unrelated traffic.
-use super::scene::{Bare, DEAD, link};
+use super::scene::{Cluster, DEAD, link};
 use crate::world::{GROUP, node_of};
 use latido_platform::netlink::{LinkKind, NamespaceRef, NetlinkSocket};
 use latido_platform::packet;
@@ -17,7 +17,7 @@ fn ethernet(lines: &str) -> String {
     link(&format!("ethernet = {lines}"))
 }
 
-fn mac_of(bare: &Bare, node: &str) -> [u8; 6] {
+fn mac_of(bare: &Cluster, node: &str) -> [u8; 6] {
     let found = bare.node(node).inside(|| {
         let mut netlink = NetlinkSocket::open().expect("netlink");
         netlink.link("eth1").expect("an answer").expect("eth1").mac.expect("an Ethernet")
@@ -30,7 +30,7 @@ fn written(mac: [u8; 6]) -> String {
 }
 
 /// Opens a socket for Latido's EtherType on a node's interface.
-fn listen(bare: &Bare, node: &str) -> packet::PacketSocket {
+fn listen(bare: &Cluster, node: &str) -> packet::PacketSocket {
     let socket = bare.node(node).inside(|| {
         let socket = packet::PacketSocket::sender().expect("a socket");
         let index = rustix::net::netdevice::name_to_index(&socket, "eth1").expect("eth1");
@@ -41,7 +41,7 @@ fn listen(bare: &Bare, node: &str) -> packet::PacketSocket {
 }
 
 /// Waits for the next frame on the socket.
-fn next_frame(bare: &Bare, socket: &packet::PacketSocket) -> Vec<u8> {
+fn next_frame(bare: &Cluster, socket: &packet::PacketSocket) -> Vec<u8> {
     let mut buffer = [0; 2048];
     bare.wait("a frame on the cable", || {
         socket.receive(&mut buffer).expect("eth1 is on").map(<[u8]>::to_vec)
@@ -51,7 +51,7 @@ fn next_frame(bare: &Bare, socket: &packet::PacketSocket) -> Vec<u8> {
 #[test]
 fn a_tagged_link_ignores_frames_of_another_vlan() {
     let links = |vlan: u16| ethernet(&format!("\"eth1\"\nvlan = {vlan}")) + &serial();
-    let bare = Bare::new(&links(42));
+    let bare = Cluster::new(&links(42));
     bare.write("laptop", "latido.toml", &super::scene::toml(&links(43)));
     bare.start_and_settle();
     for (node, peer) in [("pi", "laptop"), ("laptop", "pi")] {
@@ -71,7 +71,7 @@ fn a_tagged_link_ignores_frames_of_another_vlan() {
 
 #[test]
 fn a_link_with_peer_mac_addresses_sends_only_to_them() {
-    let bare = Bare::new(&serial());
+    let bare = Cluster::new(&serial());
     let macs = ["pi", "laptop"].map(|node| mac_of(&bare, node));
     let peers = macs.map(|mac| format!("\"{}\"", written(mac))).join(", ");
     bare.toml(&super::scene::toml(&ethernet(&format!("\"eth1\"\npeers = [{peers}]"))));
@@ -85,13 +85,13 @@ fn a_link_with_peer_mac_addresses_sends_only_to_them() {
         }
     }
     let client = bare.start_client();
-    bare.answered_by(&client, "pi");
+    bare.scene.answered_by(&client, "pi");
     bare.cut_power("pi");
-    bare.answered_by(&client, "laptop");
+    bare.scene.answered_by(&client, "laptop");
 }
 
 /// Connects the nodes directly with new interfaces named `eth2`.
-fn plug_in(bare: &Bare) {
+fn plug_in(bare: &Cluster) {
     let far = bare.node("laptop").inside(|| File::open("/proc/thread-self/ns/net"));
     let far = far.expect("it is on").expect("its namespace");
     let near = move || {
@@ -108,7 +108,7 @@ fn plug_in(bare: &Bare) {
 
 #[test]
 fn a_link_resumes_on_a_recreated_interface() {
-    let bare = Bare::new(&(ethernet("\"eth2\"") + &serial()));
+    let bare = Cluster::new(&(ethernet("\"eth2\"") + &serial()));
     plug_in(&bare);
     bare.start_and_settle();
     let both = |state| {
@@ -143,7 +143,7 @@ fn a_link_resumes_on_a_recreated_interface() {
 }
 
 /// The number of wake-ups of a node's engine.
-fn wakeups(bare: &Bare, node: &str) -> u64 {
+fn wakeups(bare: &Cluster, node: &str) -> u64 {
     let engine = bare.node(node).engine().expect("an engine").pid;
     let status = fs::read_to_string(format!("/proc/{engine}/status")).expect("its status");
     let line = status.lines().find(|line| line.starts_with("voluntary_ctxt_switches"));
@@ -151,7 +151,7 @@ fn wakeups(bare: &Bare, node: &str) -> u64 {
     number.parse().expect("a number")
 }
 
-fn counter(bare: &Bare, node: &str, name: &str) -> u64 {
+fn counter(bare: &Cluster, node: &str, name: &str) -> u64 {
     bare.status(node)["counters"][name].as_u64().unwrap_or_else(|| panic!("no counter {name}"))
 }
 
@@ -159,7 +159,7 @@ fn counter(bare: &Bare, node: &str, name: &str) -> u64 {
 fn other_traffic_on_the_interface_costs_the_daemon_nothing() {
     const FRAMES: u64 = 60_000;
     let bare =
-        Bare::running(&(ethernet("\"eth1\"") + &ethernet("\"eth1\"\nvlan = 42") + &serial()));
+        Cluster::running(&(ethernet("\"eth1\"") + &ethernet("\"eth1\"\nvlan = 42") + &serial()));
     for place in 0..3 {
         bare.wait_link("laptop", "pi", place, "up");
     }

@@ -1,6 +1,6 @@
 //! The measurements for docs/performance.md. `LATIDO_RUNS` is the number of runs of each kind:
 //! `cargo test --test system majority::figures -- --ignored --nocapture --test-threads=1`.
-use super::scene::{FAST, Third, Timing, Trio};
+use super::scene::{Cluster, FAST, Third, Timing};
 use super::strikes::revive;
 use crate::world::{VIRTUAL, ms};
 use rustix::process::Signal;
@@ -26,9 +26,9 @@ struct Takeover {
     stalled: Duration,
 }
 
-fn end(trio: &Trio, how: End) -> Takeover {
+fn end(trio: &Cluster, how: End) -> Takeover {
     let owner = trio.settle();
-    let other = Trio::peer_of(owner);
+    let other = Cluster::peer_of(owner);
     let from = Instant::now();
     let ended = match how {
         End::Stop => trio.signal_daemons(owner, Signal::STOP),
@@ -55,7 +55,7 @@ fn end(trio: &Trio, how: End) -> Takeover {
         }
     }
     trio.settle();
-    trio.assert_single_owner("a figure", from, Instant::now());
+    trio.assert_single_owner_in("a figure", from, Instant::now());
     Takeover { address, answer, silent, stalled }
 }
 
@@ -68,7 +68,7 @@ fn cell(mut all: Vec<Duration>) -> String {
 
 fn takeovers(timing: Timing) {
     let runs = std::env::var("LATIDO_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(5);
-    let trio = Trio::running(Third::Witness, timing, ms(1));
+    let trio = Cluster::running(Third::Witness, timing, ms(1));
     for (fault, how) in [("frozen", End::Stop), ("killed", End::Kill), ("power cut", End::Power)] {
         let all: Vec<Takeover> = (0..runs).map(|_| end(&trio, how)).collect();
         let of = |time: fn(&Takeover) -> Duration| cell(all.iter().map(time).collect());

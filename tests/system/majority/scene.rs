@@ -11,11 +11,8 @@
 //! Both ends of a cable have the same interface name, because all three voters share one
 //! configuration.
 use crate::world::safety::Overlap;
-use crate::world::stalls::Stalls;
-use crate::world::verdict::one_owner;
 use crate::world::{
-    Config, GROUP, Link, NODES, SOON, Scene, SceneBuilder, VIRTUAL, deref_to_scene, group_of,
-    machine, ms, port, takeover_bound,
+    Config, GROUP, Link, NODES, SOON, Scene, SceneBuilder, VIRTUAL, group_of, machine, ms, port,
 };
 use latido_lab::trunk::{CableDirection, SwitchCable};
 use latido_lab::{LabClient, wait};
@@ -53,19 +50,13 @@ const ALLOWANCE: Duration = ms(20);
 pub(crate) const FAST: Timing = Timing { interval: ms(10), dead: ms(30), stop: ms(10) };
 
 /// Three running voters and their clients.
-pub(crate) struct Trio {
-    // Declared first, so that requests stop before the nodes are removed.
-    clients: Vec<LabClient>,
-    scene: Scene,
-    stalls: Stalls,
+pub(crate) type Cluster = crate::world::Cluster<Setup>;
+
+/// The settings of the three.
+pub(crate) struct Setup {
     third: Third,
     pub(crate) timing: Timing,
-    /// The longest time from the owner's last heartbeat to the takeover, according to
-    /// `latido check`.
-    pub(crate) bound: Duration,
 }
-
-deref_to_scene!(Trio);
 
 /// Builds the network shown in the module documentation.
 fn machines() -> Scene {
@@ -120,27 +111,25 @@ pub(crate) fn wires() -> Vec<SwitchCable> {
     ends.map(|(one, two)| wire(one, two)).to_vec()
 }
 
-impl Trio {
+impl Cluster {
     /// Starts all voters, waits for an owner, and starts both clients with this request interval.
-    pub(crate) fn running(third: Third, timing: Timing, asking: Duration) -> Trio {
+    pub(crate) fn running(third: Third, timing: Timing, asking: Duration) -> Cluster {
         let scene = machines();
         scene.safety.set(Overlap::Silent);
         scene.serve(VIRTUAL);
         scene.toml(&text(third, timing));
-        let bound = takeover_bound(&scene.summary());
-        let stalls = Stalls::start();
-        let mut trio = Trio { clients: Vec::new(), scene, stalls, third, timing, bound };
+        let mut trio = Cluster::of(scene, Setup { third, timing }).timed(ALLOWANCE);
         // The first call for a cable is slow, so make it before anything is timed.
         trio.set_cut(&wires(), false);
         trio.start_third();
         NODES.iter().for_each(|node| trio.start(node));
         trio.owner();
         for name in CLIENTS {
-            trio.clients.push(trio.udp_client(name, asking));
+            trio.add_client(name, trio.udp_client(name, asking));
         }
         // A node cannot vote right after its start, and needs its own vote to own a group.
         let first = trio.settle();
-        trio.move_to(Trio::peer_of(first));
+        trio.move_to(Cluster::peer_of(first));
         for node in NODES {
             let gate = &trio.status(node)["gate"];
             assert_eq!(gate["active"], true, "{gate}");
@@ -148,13 +137,8 @@ impl Trio {
         trio
     }
 
-    pub(crate) fn client(&self, name: &str) -> &LabClient {
-        let index = CLIENTS.iter().position(|known| *known == name).expect("a client");
-        &self.clients[index]
-    }
-
     fn start_third(&self) {
-        if self.third == Third::Node {
+        if self.setup.third == Third::Node {
             return self.start(WITNESS);
         }
         // Links are identified by position, so the order must match the nodes' configuration.
@@ -170,7 +154,7 @@ impl Trio {
                 let last = client.last_answer();
                 last.is_some_and(|(server, at)| server == owner && at > since)
             };
-            self.clients.iter().all(by_owner)
+            self.clients().all(by_owner)
         };
         self.wait("one owner, all voters and links in order, both clients answered", || {
             let reported: Option<Vec<&str>> = self
@@ -277,17 +261,10 @@ impl Trio {
     }
 
     /// Asserts that the clients never saw two owners in this period.
-    pub(crate) fn assert_single_owner(&self, what: &str, from: Instant, to: Instant) {
+    pub(crate) fn assert_single_owner_in(&self, what: &str, from: Instant, to: Instant) {
         if let Err(why) = self.judge(from, to) {
             panic!("{what}: {why}");
         }
-    }
-
-    /// Fails if the answering node changed more often than the address moved.
-    pub(crate) fn judge(&self, from: Instant, to: Instant) -> Result<(), String> {
-        let moves = self.lab.ownership().held(VIRTUAL, from, to).arrivals;
-        let heard = |(name, client): (&&'static str, &LabClient)| (*name, client.answers(from, to));
-        one_owner(CLIENTS.iter().zip(&self.clients).map(heard), moves, from)
     }
 
     /// Waits for the first answer from `node` to a request sent after `since`, and returns its
@@ -295,7 +272,7 @@ impl Trio {
     pub(crate) fn first_answer(&self, node: &str, since: Instant) -> Instant {
         self.wait(format!("an answer of {node}"), || {
             let now = Instant::now();
-            let answers = self.clients.iter().flat_map(|client| client.answers(since, now));
+            let answers = self.clients().flat_map(|client| client.answers(since, now));
             answers.filter(|one| one.server == node && one.asked > since).map(|one| one.at).min()
         })
     }
@@ -303,17 +280,12 @@ impl Trio {
     /// When `node` last answered a client.
     pub(crate) fn last_answer(&self, node: &str, since: Instant) -> Instant {
         let now = Instant::now();
-        let answers = self.clients.iter().flat_map(|client| client.answers(since, now));
+        let answers = self.clients().flat_map(|client| client.answers(since, now));
         answers.filter(|one| one.server == node).map(|one| one.at).max().unwrap_or(since)
     }
 
-    /// The host's longest stall in this period.
-    pub(crate) fn stalled(&self, from: Instant, to: Instant) -> Duration {
-        self.stalls.worst(from, to)
-    }
-
     /// Cuts a node's cables and kills its daemons within microseconds. Its interfaces are removed
-    /// only in [`Trio::reboot`], because that holds a kernel lock which the other nodes need to add
+    /// only in [`Cluster::reboot`], because that holds a kernel lock which the other nodes need to add
     /// the address. Real machines do not share that lock.
     pub(crate) fn power_cut(&self, node: &str) -> Instant {
         let ours = |wire: &SwitchCable| match wire {
@@ -326,18 +298,12 @@ impl Trio {
         at
     }
 
-    /// Boots a node after [`Trio::power_cut`].
+    /// Boots a node after [`Cluster::power_cut`].
     pub(crate) fn reboot(&self, node: &str) {
         self.node(node).power_cut().unwrap();
         self.boot(node);
         // Restore the other nodes' ends of the cables. Its own ends are new.
         self.set_cut(&wires(), false);
-    }
-
-    /// Asserts that a takeover stayed within the bound from `latido check`, allowing for stalls of
-    /// the host.
-    pub(crate) fn assert_within_bound(&self, what: &str, took: Duration, since: Instant) {
-        self.stalls.assert_within(what, since, since + took, self.bound + ALLOWANCE);
     }
 }
 

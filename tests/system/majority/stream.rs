@@ -1,5 +1,5 @@
 //! Established TCP connections to the old owner, which must deliver nothing after a takeover.
-use super::scene::{FAST, Third, Trio, WITNESS};
+use super::scene::{Cluster, FAST, Third, WITNESS};
 use super::strikes::revive;
 use super::{long, signal};
 use crate::world::verdict::changes_received;
@@ -53,7 +53,7 @@ impl Drop for Worker {
 
 /// A server that sends its node's name on every connection each millisecond. It keeps running when
 /// the node's daemons fail.
-fn stream_server(trio: &Trio, node: &'static str) -> Worker {
+fn stream_server(trio: &Cluster, node: &'static str) -> Worker {
     let listener = trio
         .node(node)
         .inside(|| {
@@ -251,12 +251,12 @@ fn runs() -> u64 {
 
 #[test]
 fn connections_to_a_failed_owner_are_silent_once_its_successor_answers() {
-    let trio = Trio::running(Third::Node, FAST, ms(2));
+    let trio = Cluster::running(Third::Node, FAST, ms(2));
     let _talkers = ["pi", "laptop"].map(|node| stream_server(&trio, node));
     let caller = StreamClient::start(trio.lab.client("east"));
     for run in 0..runs() {
         let owner = trio.settle();
-        let other = Trio::peer_of(owner);
+        let other = Cluster::peer_of(owner);
         caller.wait_streams(owner, OPEN);
         std::thread::sleep(ms(run * 3 % 10));
         let (from, ended) = (Instant::now(), caller.ended());

@@ -1,5 +1,5 @@
 //! Debian's mon clients against a pair.
-use super::scene::{ADDRESS, OPEN, Site};
+use super::scene::{ADDRESS, Cluster, OPEN};
 
 /// The password `secret` in two crypt(3) formats.
 const USERS: &str = "ana:abNANd1rDfiNc\nluis: $6$salt$egUxKNxDs8kPfh8iPMNcosMhb2eWah6d3R44JDm5Rj/j/XWR5E33QPd0YmHXoDHOIDR6kL5D3JcQcz0O8FHE00\n";
@@ -13,10 +13,10 @@ const MON_CF: &str = "authtype = userfile\nuserfile = {shared}/users\ndtlogging 
     service imap\ninterval 1s\nmonitor file.monitor\ndepend SELF:http\n\n\
     watch printer\nservice lpd\ninterval 1s\nmonitor file.monitor\n";
 
-fn site(auth_cf: &str) -> Site {
-    let site = Site::new(MON_CF, auth_cf, "");
-    site.shared.write("users", USERS);
-    site.shared.write("http", "www\nno <b>answer</b>\n");
+fn site(auth_cf: &str) -> Cluster {
+    let site = Cluster::new(MON_CF, auth_cf, "");
+    site.setup.write("users", USERS);
+    site.setup.write("http", "www\nno <b>answer</b>\n");
     site.start();
     site.wait_alert("failure http www @pi");
     site.until_service("laptop", "lpd", |it| it["state"] == "well");
@@ -66,10 +66,10 @@ fn moncmd_works_within_the_limits_of_auth_cf() {
         &ana("test config\\nreset\\nstop\\nlist state\\nstart"),
         &["no errors found", "220 reset PID", "scheduler stopped"],
     );
-    site.shared.remove("http");
+    site.setup.remove("http");
     site.wait_alert("up http www @pi");
     site.wait("mon's own files", || {
-        let (history, downtimes) = (site.shared.read("history"), site.shared.read("downtime.log"));
+        let (history, downtimes) = (site.setup.read("history"), site.setup.read("downtime.log"));
         (history.contains("upalert servers http") && downtimes.ends_with(" 1 www\n")).then_some(())
     });
     has(&anybody("list dtlog"), &[" servers http "]);

@@ -1,5 +1,5 @@
 //! Handling of mon's files by `latido check --mon` and `latido migrate --mon`.
-use super::scene::{Directory, Site};
+use super::scene::{Cluster, Directory};
 use crate::world::{PROGRAM, fixture, run};
 use latido_config::monitor::read_mon_cf;
 use latido_config::plan_of;
@@ -87,7 +87,7 @@ fn an_unrelated_file_is_not_accepted_as_an_empty_mon_cf() {
 
 #[test]
 fn a_restart_of_an_unknown_resource_is_reported() {
-    let site = Site::new("", "", "");
+    let site = Cluster::new("", "", "");
     let alerts = ["10.77.0.100/24", "web/10.77.0.100/24", "htpd"];
     let alerts: String = alerts.map(|name| format!("alert restart.alert {name}\n")).concat();
     site.write_mon_cf(&format!("watch a\nservice b\ntraptimeout 1h\nperiod\n{alerts}"));

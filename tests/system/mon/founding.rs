@@ -1,6 +1,6 @@
 //! The founding cluster: its unmodified `mon.cf` and `auth.cf`, a DNS, a web and an IMAP server on
 //! each node, and the status page in a browser.
-use super::scene::{ADDRESS, Site};
+use super::scene::{ADDRESS, Cluster};
 use super::web::{self, add_user, curl};
 use crate::world::{NODES, fixture};
 use latido_lab::CLIENT;
@@ -81,17 +81,17 @@ const MORE_SERVERS: [(&str, &str); 8] = [
 ];
 
 /// Gives each node its own /usr, the cluster's host names, and its servers.
-fn install_servers(site: &Site) {
-    let shared = site.shared.0.display().to_string();
-    site.shared.write("hosts", HOSTS);
-    site.shared.write("server", SERVER);
-    site.shared.write(
+fn install_servers(site: &Cluster) {
+    let shared = site.setup.0.display().to_string();
+    site.setup.write("hosts", HOSTS);
+    site.setup.write("server", SERVER);
+    site.setup.write(
         "sendmail",
         "#!/bin/sh\ncat > {shared}/mail.$$ && cat {shared}/mail.$$ >> {shared}/mails\n",
     );
-    site.shared.write("apache.alert", "#!/bin/sh\nexec {shared}/server http start\n");
-    site.shared.write("dns.alert", "#!/bin/sh\nexec {shared}/server dns start\n");
-    FILES.iter().for_each(|(name, text)| _ = site.shared.write(name, text));
+    site.setup.write("apache.alert", "#!/bin/sh\nexec {shared}/server http start\n");
+    site.setup.write("dns.alert", "#!/bin/sh\nexec {shared}/server dns start\n");
+    FILES.iter().for_each(|(name, text)| _ = site.setup.write(name, text));
     for node in NODES {
         site.shell(node, &format!(
             "cd {shared}; mkdir {node}; mount -t tmpfs tmpfs {node}; mkdir {node}/new {node}/work
@@ -106,7 +106,7 @@ fn install_servers(site: &Site) {
 }
 
 /// Opens the page in a browser and returns its contents. Saves a screenshot if given a file.
-fn seen(site: &Site, picture: &str) -> serde_json::Value {
+fn seen(site: &Cluster, picture: &str) -> serde_json::Value {
     let mut command = Command::new("node");
     command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/page/watches.mjs"));
     command.arg(format!("http://{ADDRESS}:7694/"));
@@ -125,10 +125,9 @@ fn seen(site: &Site, picture: &str) -> serde_json::Value {
 fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
     let page =
         "alert_user = \"root\"\n[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\n";
-    let site = Site::new("", "", page);
+    let site = Cluster::new("", "", page);
     for name in ["mon.cf", "auth.cf"] {
-        std::fs::copy(fixture("web-mail-dns").join(name), site.shared.0.join(name))
-            .expect("copied");
+        std::fs::copy(fixture("web-mail-dns").join(name), site.setup.0.join(name)).expect("copied");
     }
     install_servers(&site);
     site.start();
@@ -141,16 +140,16 @@ fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
         (&calm["first"], &calm["coloured"]),
         (&"No failures.".into(), &serde_json::json!([]))
     );
-    assert_eq!(site.shared.read("mails"), "");
+    assert_eq!(site.setup.read("mails"), "");
 
     let mails = |name: &str| {
-        site.shared
+        site.setup
             .read("mails")
             .matches(&format!("Subject: ALERT cluster/{name}: clusternodo1.cluster.com.ec ("))
             .count()
     };
     let server =
-        |words: &str| site.shell("pi", &format!("{}/server {words}", site.shared.0.display()));
+        |words: &str| site.shell("pi", &format!("{}/server {words}", site.setup.0.display()));
     for name in ["dns", "http", "imap"] {
         server(&format!("{name} stop"));
         site.wait(format!("a mail about {name}"), || {
@@ -166,9 +165,9 @@ fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
         ["dns", "http", "imap", "ping"].map(mails),
         [1, 1, 1, 0],
         "{}",
-        site.shared.read("mails")
+        site.setup.read("mails")
     );
-    assert!(site.shared.read("mails").contains("To: sistemas\n"));
+    assert!(site.setup.read("mails").contains("To: sistemas\n"));
     let file = site.shell("pi", "cat /usr/alertas/alerta_imap");
     assert!(
         file.starts_with("failure cluster imap ")
@@ -179,9 +178,9 @@ fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
 
 /// Views and acknowledges the failure on the status page. The first node's IMAP server must be
 /// down.
-fn look_and_acknowledge(site: &Site) {
+fn look_and_acknowledge(site: &Cluster) {
     add_user(&site.scene, "ana", "correct horse");
-    let (jar, at) = (site.shared.0.join("cookies").display().to_string(), web::SECURE);
+    let (jar, at) = (site.setup.0.join("cookies").display().to_string(), web::SECURE);
     let login =
         ["--cookie-jar", &jar, &format!("{at}/login"), "--data", "user=ana&password=correct+horse"];
     assert_eq!(curl(&site.scene, &login).status, 303);
@@ -263,7 +262,7 @@ fn the_built_in_monitors_check_real_servers() {
     let service = |(number, (line, _)): (usize, &(&str, bool))| {
         format!("service s{number}\ninterval 1s\nmonitor {line}\n")
     };
-    let site = Site::new(
+    let site = Cluster::new(
         &format!("watch {one}\n{}", monitors.iter().enumerate().map(service).collect::<String>()),
         "",
         "",

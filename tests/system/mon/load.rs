@@ -1,5 +1,5 @@
 //! Many services, many traps, and programs that misbehave.
-use super::scene::{OPEN, Site, service};
+use super::scene::{Cluster, OPEN, service};
 use latido_lab::{CLIENT, wait};
 use latido_mon::Trap;
 use std::net::UdpSocket;
@@ -30,9 +30,9 @@ fn monitors_that_hang_fork_or_print_garbage_block_nothing_and_are_cleaned_up() {
     let alerted = "period\nalertevery 1h\nalert note.alert note\nalert absent.alert\n";
     let mon_cf =
         format!("watch host\n{services}COLOUR=red\n{}{alerted}", lines("calm", "file.monitor"));
-    let site = Site::new(&mon_cf, OPEN, "timeout = \"3s\"\nuser = \"daemon\"\n");
+    let site = Cluster::new(&mon_cf, OPEN, "timeout = \"3s\"\nuser = \"daemon\"\n");
     for (name, text) in programs {
-        site.shared.write(&format!("{name}.monitor"), &format!("#!/bin/sh\n{text}\n"));
+        site.setup.write(&format!("{name}.monitor"), &format!("#!/bin/sh\n{text}\n"));
     }
     site.start();
     for (name, words) in [
@@ -47,7 +47,7 @@ fn monitors_that_hang_fork_or_print_garbage_block_nothing_and_are_cleaned_up() {
         });
     }
     assert_eq!(service(&site.list("pi"), "forks")["state"], "well");
-    site.shared.write("calm", "host\n");
+    site.setup.write("calm", "host\n");
     site.wait_alert("failure calm host @pi");
     let said = |status: &serde_json::Value| {
         status["problems"].to_string().contains("program absent.alert does not exist")
@@ -71,7 +71,7 @@ fn an_alert_can_restart_a_resource() {
         "watch 10.77.0.1\n{}period\nalertevery 1h\nalert apache.alert\n",
         lines("http", "file.monitor")
     );
-    let site = Site::new(
+    let site = Cluster::new(
         &mon_cf,
         OPEN,
         "[[group]]\nname = \"www\"\nprefer = [\"pi\", \"laptop\"]\nresources = [{ script = \"{shared}/httpd\" }]\n",
@@ -79,17 +79,17 @@ fn an_alert_can_restart_a_resource() {
     site.recorder("resource.d", "httpd");
     let recorder = site.node("pi").dir().join("resource.d/httpd");
     let text = std::fs::read_to_string(recorder).expect("it is there");
-    site.shared.write("httpd", &text.replace(".mark", ".$(uname -n)"));
+    site.setup.write("httpd", &text.replace(".mark", ".$(uname -n)"));
     site.start();
     site.settled("www", "pi");
     let before = site.calls().len();
     site.latido_ok("pi", &["maintenance", "on"]);
-    site.shared.write("http", "10.77.0.1 in a maintenance\n");
+    site.setup.write("http", "10.77.0.1 in a maintenance\n");
     site.until("pi", "its alert", |all| all["history"][0]["kind"] == "alert");
     site.wait_two_checks("pi", "http");
     assert_eq!(site.calls_with_action("pi", "stop", before), [""; 0]);
     site.latido_ok("pi", &["maintenance", "off"]);
-    site.shared.write("http", "10.77.0.1\n");
+    site.setup.write("http", "10.77.0.1\n");
     site.scene.wait("a restart", || {
         (site.calls_with_action("pi", "start", before) == ["httpd"]).then_some(())
     });
@@ -111,7 +111,7 @@ fn thousand(monitor: &str) -> String {
 
 /// Sends traps at this rate for ten seconds, alternating between failure and recovery for each
 /// service. Then waits until both nodes have recorded an outage for each failure.
-fn traps(site: &Site, each_second: u32) {
+fn traps(site: &Cluster, each_second: u32) {
     let count = each_second * 10;
     site.lab.client(CLIENT).run(move || {
         let (socket, began) = (UdpSocket::bind("0.0.0.0:0").expect("a socket"), Instant::now());
@@ -146,7 +146,7 @@ fn waiting_for_traps() -> String {
 
 #[test]
 fn a_thousand_services_are_checked_and_no_trap_is_lost_at_a_thousand_a_second() {
-    let site = Site::new(
+    let site = Cluster::new(
         &format!("randstart = 10s\n{}{}", thousand("file.monitor"), waiting_for_traps()),
         OPEN,
         "",
@@ -167,7 +167,7 @@ fn a_thousand_services_are_checked_and_no_trap_is_lost_at_a_thousand_a_second() 
 
 /// Resource use of the matching processes: their own CPU time and that of their reaped children in
 /// milliseconds, and their memory (PSS) in KiB.
-fn used(site: &Site, node: &str, word: &str) -> [u64; 3] {
+fn used(site: &Cluster, node: &str, word: &str) -> [u64; 3] {
     let mut sum = [0; 3];
     for process in site
         .scene
@@ -199,7 +199,7 @@ fn used(site: &Site, node: &str, word: &str) -> [u64; 3] {
     sum
 }
 
-fn measure(site: &Site, what: &str, who: &[(&str, &str)], work: impl FnOnce()) {
+fn measure(site: &Cluster, what: &str, who: &[(&str, &str)], work: impl FnOnce()) {
     let before: Vec<_> = who.iter().map(|(node, word)| used(site, node, word)).collect();
     work();
     for ((node, word), before) in who.iter().zip(before) {
@@ -218,7 +218,7 @@ fn figures() {
     for monitor in ["file.monitor", "tcp.monitor -p 2583"] {
         let head = "randstart = 60s\nmondir = {shared}:/usr/lib/mon/mon.d\nstatedir = {shared}\nlogdir = {shared}\ncfbasedir = {shared}\n";
         let site =
-            Site::new(&format!("{head}{}{}", thousand(monitor), waiting_for_traps()), OPEN, "");
+            Cluster::new(&format!("{head}{}{}", thousand(monitor), waiting_for_traps()), OPEN, "");
         site.start();
         minute();
         measure(&site, monitor, &both, minute);
@@ -228,7 +228,7 @@ fn figures() {
         site.latido_ok("laptop", &["stop"]);
         site.latido_ok("pi", &["stop"]);
         site.wait_for_end("pi");
-        let file = site.shared.0.join("mon.cf").display().to_string();
+        let file = site.setup.0.join("mon.cf").display().to_string();
         site.scene
             .lab
             .node("pi")

@@ -1,5 +1,5 @@
 //! One alert for each failure, even across a takeover or switchover.
-use super::scene::{ADDRESS, OPEN, Site};
+use super::scene::{ADDRESS, Cluster, OPEN};
 use crate::world::PROGRAM;
 use crate::world::web::Web;
 use rustix::process::Signal;
@@ -19,30 +19,30 @@ fn watch(names: &[&str]) -> String {
 #[test]
 fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() {
     let mon_cf = watch(&["told", "acked", "off", "later"]) + &service("owed", "hang");
-    let site = Site::new(&mon_cf, OPEN, "");
+    let site = Cluster::new(&mon_cf, OPEN, "");
     site.start();
     site.latido_ok("laptop", &["monitor", "disable", "host/off", "--why", "for sale"]);
     site.until_service("pi", "off", |it| {
         it["disabled"].as_str().is_some_and(|by| by.ends_with("for sale"))
     });
     for name in ["hang", "told", "acked", "off", "owed"] {
-        site.shared.write(name, "host\n");
+        site.setup.write(name, "host\n");
     }
     site.wait_alert("failure told host @pi");
     site.wait_alert("failure acked host @pi");
     site.until_service("laptop", "acked", |it| it["state"] == "failing");
     site.latido_ok("laptop", &["monitor", "ack", "host/acked", "on", "my", "way"]);
     // The power fails while this alert is being sent.
-    site.wait("an alert that hangs", || site.shared.0.join("waits").exists().then_some(()));
+    site.wait("an alert that hangs", || site.setup.0.join("waits").exists().then_some(()));
     site.wait_two_checks("pi", "told");
     site.cut_power("pi");
-    site.shared.remove("hang");
-    site.shared.write("later", "host\n");
-    site.shared.write("acked", "host and another\n");
+    site.setup.remove("hang");
+    site.setup.write("later", "host\n");
+    site.setup.write("acked", "host and another\n");
     site.wait_alert("failure owed host @laptop");
     site.wait_alert("failure later host @laptop");
     site.wait_two_checks("laptop", "told");
-    site.shared.remove("told");
+    site.setup.remove("told");
     site.wait_alert("up told host @laptop");
 
     // The node that was off catches up before it resumes monitoring.
@@ -79,8 +79,8 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
 
 #[test]
 fn switchovers_reloads_and_a_killed_watcher_repeat_no_alert() {
-    let site = Site::new(&(watch(&["down"]) + "startupalert note.alert note\n"), OPEN, "");
-    site.shared.write("down", "host\n");
+    let site = Cluster::new(&(watch(&["down"]) + "startupalert note.alert note\n"), OPEN, "");
+    site.setup.write("down", "host\n");
     site.start();
     site.wait("two alerts", || (site.alerts().len() >= 2).then_some(()));
     for node in ["laptop", "pi"] {
@@ -126,7 +126,7 @@ notify = false
 condition = "disk"
 check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 2"], every = "1s" }
 "#;
-    let site = Site::new(&watch(&["plain"]), OPEN, tables);
+    let site = Cluster::new(&watch(&["plain"]), OPEN, tables);
     for node in ["pi", "laptop"] {
         let file = site.node(node).dir().join("latido.toml");
         let text = std::fs::read_to_string(&file).expect("it is there");
@@ -143,7 +143,7 @@ check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 
     let fails = "service printer/printer is failing: 10.77.0.1: connection refused";
     site.wait("a notification", || (reported(fails) > 0).then_some(()));
 
-    site.shared.write("full-pi", "");
+    site.setup.write("full-pi", "");
     site.settled("web", "laptop");
     site.until_service("laptop", "disk", |it| {
         it["summary"].as_str().is_some_and(|it| it.ends_with("(on pi)"))
@@ -160,13 +160,13 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
     let mon_cf = format!(
         "watch nas\nservice disk\n{period}service backup\ntraptimeout 3s\n{period}\nwatch default\nservice default\n{period}"
     );
-    let site = Site::new(
+    let site = Cluster::new(
         &mon_cf,
         "trap section\n10.77.0.3 cron s3cret\n10.77.0.3 old abNANd1rDfiNc\n",
         "",
     );
     site.start();
-    let file = site.shared.write("password", "s3cret\n");
+    let file = site.setup.write("password", "s3cret\n");
     let send = |words: &str| site.as_client(&format!("{PROGRAM} trap send {words}"));
     let sealed = format!("--user cron --password-file {}", file.display());
     // Without a password, and with a plaintext one, as mon's own client sends it.
@@ -193,8 +193,8 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
     send(&format!("who/what stray --status 2 --to {ADDRESS} {sealed}"));
     site.wait_alert("trap default stray @pi");
     assert!(
-        !site.shared.read("alerts").contains("stranger")
-            && !site.shared.read("alerts").contains("clear")
+        !site.setup.read("alerts").contains("stranger")
+            && !site.setup.read("alerts").contains("clear")
     );
 
     let file = site.node("pi").dir().join("latido.toml");
@@ -206,21 +206,21 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
     site.latido_ok("pi", &["reload"]);
     site.wait("a trap of mon's client", || {
         by_mon("allowed now");
-        site.shared.read("alerts").contains("trap disk allowed now").then_some(())
+        site.setup.read("alerts").contains("trap disk allowed now").then_some(())
     });
 }
 
 #[test]
 fn a_running_alert_finishes_during_a_reload_or_stop() {
     let mon_cf = watch(&["calm"]) + &service("first", "hang") + &service("second", "hang");
-    let site = Site::new(&mon_cf, OPEN, "");
+    let site = Cluster::new(&mon_cf, OPEN, "");
     site.start();
     let pi = site.node("pi");
     for (name, command) in [("first", "reload"), ("second", "stop")] {
-        site.shared.write("hang", "");
-        site.shared.write(name, "host\n");
+        site.setup.write("hang", "");
+        site.setup.write(name, "host\n");
         site.scene
-            .wait("an alert that hangs", || site.shared.0.join("waits").exists().then_some(()));
+            .wait("an alert that hangs", || site.setup.0.join("waits").exists().then_some(()));
         let file = pi.dir().join("latido.toml");
         let text = std::fs::read_to_string(&file).expect("it is there");
         std::fs::write(&file, text.replace("[monitor]", "[monitor]\nmaxprocs = 9"))
@@ -237,9 +237,9 @@ fn a_running_alert_finishes_during_a_reload_or_stop() {
             assert!(pi.daemon().is_some(), "a service manager would kill the alert now");
         }
         assert!(alerts().any(|it| it.pid == alert), "it was cut off");
-        site.shared.remove("hang");
+        site.setup.remove("hang");
         site.wait_alert(&format!("failure {name} host @pi"));
-        site.shared.remove("waits");
+        site.setup.remove("waits");
         site.wait_two_checks(if command == "stop" { "laptop" } else { "pi" }, name);
         std::fs::write(&file, text).expect("written");
     }
@@ -249,8 +249,8 @@ fn a_running_alert_finishes_during_a_reload_or_stop() {
 
 #[test]
 fn a_node_whose_links_come_late_alerts_nothing_by_itself() {
-    let site = Site::new(&watch(&["down"]), OPEN, "");
-    site.shared.write("down", "host\n");
+    let site = Cluster::new(&watch(&["down"]), OPEN, "");
+    site.setup.write("down", "host\n");
     site.start();
     site.wait_alert("failure down host @pi");
     let laptop = site.node("laptop");
@@ -267,12 +267,12 @@ fn a_node_whose_links_come_late_alerts_nothing_by_itself() {
 
 #[test]
 fn companions_reconnect_after_a_key_change_and_a_restart() {
-    let site = Site::new(&watch(&["down"]), OPEN, "[page]\n");
+    let site = Cluster::new(&watch(&["down"]), OPEN, "[page]\n");
     site.start();
     site.change_keys();
     site.cut_power("laptop");
     site.boot("laptop");
-    site.shared.write("down", "host\n");
+    site.setup.write("down", "host\n");
     site.until_service("laptop", "down", |it| it["state"] == "failing" && it["node"] == "pi");
     site.latido_ok("pi", &["monitor", "ack", "host/down"]);
     let known = || {
@@ -287,19 +287,19 @@ fn companions_reconnect_after_a_key_change_and_a_restart() {
 fn monitors_and_alerts_find_their_daemon() {
     let lines = "watch host\nservice app\ninterval 1s\nmonitor disk.monitor 90 ;;\nperiod\n\
                  numalerts 1\nalert leave.alert\n";
-    let site = Site::new(lines, OPEN, "alert_user = \"root\"\n");
+    let site = Cluster::new(lines, OPEN, "alert_user = \"root\"\n");
     // A custom program with the same name as a built-in monitor.
     let monitor = "#!/bin/sh\necho $1 $LATIDO_RUNTIME_DIR >> {shared}/seen\n\
                    test ! -e {shared}/full\n";
-    site.shared.write("disk.monitor", monitor);
-    std::os::unix::fs::symlink(PROGRAM, site.shared.0.join("hb_standby")).expect("linked");
+    site.setup.write("disk.monitor", monitor);
+    std::os::unix::fs::symlink(PROGRAM, site.setup.0.join("hb_standby")).expect("linked");
     // Without the variable, `hb_standby` would contact the test host's own daemon.
     let alert = "#!/bin/sh\n[ \"$LATIDO_RUNTIME_DIR\" ] && exec {shared}/hb_standby\n";
-    site.shared.write("leave.alert", alert);
+    site.setup.write("leave.alert", alert);
     site.start();
     let said = format!("90 {}", site.node("pi").runtime_dir().display());
     site.until_service("pi", "app", |it| it["state"] == "well");
-    assert!(site.shared.read("seen").lines().any(|line| line == said), "{said}");
-    site.shared.write("full", "");
+    assert!(site.setup.read("seen").lines().any(|line| line == said), "{said}");
+    site.setup.write("full", "");
     site.settled("web", "laptop");
 }

@@ -1,5 +1,5 @@
 //! A pair with a `mon.cf`, a monitor that the test controls, and an alert that records its calls.
-use crate::world::{PAIR, Scene, deref_to_scene};
+use crate::world::{PAIR, Scene};
 use latido_lab::CLIENT;
 use latido_testing::{TempDir, write_script};
 use serde_json::Value;
@@ -47,33 +47,28 @@ impl Directory {
 }
 
 /// The pair, and a directory that both nodes and the test see.
-pub(crate) struct Site {
-    pub(crate) scene: Scene,
-    pub(crate) shared: Directory,
-}
+pub(crate) type Cluster = crate::world::Cluster<Directory>;
 
-deref_to_scene!(Site);
-
-impl Site {
+impl Cluster {
     /// Creates a site without starting the daemons. `tables` is inserted after the `[monitor]` line
     /// that names the `mon.cf`.
-    pub(crate) fn new(mon_cf: &str, auth_cf: &str, tables: &str) -> Site {
+    pub(crate) fn new(mon_cf: &str, auth_cf: &str, tables: &str) -> Cluster {
         let (scene, shared) = (Scene::pair(), Directory::new());
         // Monitors and alerts write to this directory as various users.
         fs::set_permissions(&shared.0, fs::Permissions::from_mode(0o1777)).expect("its mode");
         shared.write("file.monitor", MONITOR);
         shared.write("note.alert", ALERT);
         shared.write("auth.cf", auth_cf);
-        let site = Site { scene, shared };
+        let site = Cluster::of(scene, shared);
         site.write_mon_cf(mon_cf);
-        let place = site.shared.0.display().to_string();
+        let place = site.setup.0.display().to_string();
         let tables = tables.replace("{shared}", &place);
         site.toml(&format!("{PAIR}[monitor]\nmon_cf = \"{place}/mon.cf\"\n{tables}"));
         site
     }
 
     pub(crate) fn write_mon_cf(&self, text: &str) {
-        self.shared.write("mon.cf", &format!("mondir = {{shared}}\nalertdir = {{shared}}\n{text}"));
+        self.setup.write("mon.cf", &format!("mondir = {{shared}}\nalertdir = {{shared}}\n{text}"));
     }
 
     /// Starts both daemons, and waits until both report that `pi` monitors the first service.
@@ -115,7 +110,7 @@ impl Site {
 
     /// The alerts so far, each as `TYPE SERVICE SUMMARY @NODE`.
     pub(crate) fn alerts(&self) -> Vec<String> {
-        self.shared.read("alerts").lines().map(str::to_owned).collect()
+        self.setup.read("alerts").lines().map(str::to_owned).collect()
     }
 
     pub(crate) fn wait_alert(&self, line: &str) {

@@ -1,5 +1,5 @@
 //! A comparison of each built-in monitor's exit code with that of Debian's program.
-use super::scene::{Directory, OPEN, Site};
+use super::scene::{Cluster, Directory, OPEN};
 use latido_config::monitor::{MonitorBy, read_mon_cf};
 use std::collections::BTreeMap;
 
@@ -197,17 +197,17 @@ fn whole(line: &str) -> String {
 #[test]
 fn each_built_in_monitor_agrees_with_debians() {
     let cases: Vec<(&str, &str)> = lines(BUILT_IN).map(split).collect();
-    let site = Site::new("", OPEN, "");
+    let site = Cluster::new("", OPEN, "");
     let mut mon_cf = format!("mondir = {MONDIR}\nwatch all\n");
     for (number, (_, line)) in cases.iter().enumerate() {
         mon_cf += &format!("service s{number}\ninterval 1h\nmonitor {} ;;\n", whole(line));
         let script = format!("{} > out{number} 2>&1; echo $? > exit{number}\n", whole(line));
-        site.shared.write(&format!("case{number}"), &script);
+        site.setup.write(&format!("case{number}"), &script);
     }
-    site.shared.write("mon.cf", &mon_cf);
-    site.shared.write("odd-servers.pl", include_str!("odd-servers.pl"));
-    site.shared.write("servers.sh", include_str!("servers.sh"));
-    let shared = site.shared.0.display();
+    site.setup.write("mon.cf", &mon_cf);
+    site.setup.write("odd-servers.pl", include_str!("odd-servers.pl"));
+    site.setup.write("servers.sh", include_str!("servers.sh"));
+    let shared = site.setup.0.display();
     site.shell("pi", &format!("cd {shared}; . ./servers.sh"));
     site.start();
     let path = format!("PATH={shared}/repaired:{MONDIR}:$PATH MIBDIRS=+{shared}/mibs");
@@ -218,20 +218,20 @@ fn each_built_in_monitor_agrees_with_debians() {
     let mut wrong = Vec::new();
     for (number, (expected, line)) in cases.iter().enumerate() {
         let name = format!("s{number}");
-        let exit = || Some(site.shared.read(&format!("exit{number}"))).filter(|it| !it.is_empty());
+        let exit = || Some(site.setup.read(&format!("exit{number}"))).filter(|it| !it.is_empty());
         let debians = site.wait(format!("Debian's {line}"), exit);
         let ours = site.wait(format!("our {line}"), || exits(&site).remove(&name));
         if (debians.trim(), &*ours) != expected.split_once('/').unwrap_or((expected, expected)) {
             let detail = &super::scene::service(&site.list("pi"), &name)["detail"];
-            let output = site.shared.read(&format!("out{number}"));
+            let output = site.setup.read(&format!("out{number}"));
             wrong.push(format!("{line}: {expected}, not {ours} {detail} and {debians}{output}"));
         }
     }
-    assert!(wrong.is_empty(), "{}\n{}", wrong.join("\n"), site.shared.read("servers.log"));
+    assert!(wrong.is_empty(), "{}\n{}", wrong.join("\n"), site.setup.read("servers.log"));
 }
 
 /// The exit code of each checked service, read through mon's client protocol.
-fn exits(site: &Site) -> BTreeMap<String, String> {
+fn exits(site: &Cluster) -> BTreeMap<String, String> {
     use std::io::{Read, Write};
     let ask = || {
         let (mut stream, mut text) =

@@ -1,6 +1,6 @@
 //! The buttons of a logged-in user, in a real browser.
 use super::{NODES, PAGE, Pages, SHARED};
-use crate::mon::scene::{OPEN, Site};
+use crate::mon::scene::{Cluster, OPEN};
 use crate::notify::receivers::{respond_ok, titles};
 use crate::web::scene::{add_user, pair, until};
 use crate::world::Scene;
@@ -77,10 +77,10 @@ fn a_watch_has_one_acknowledgement_and_its_filter_survives_a_login() {
     let names = ["mail-a", "mail-b", "mail-c", "other"];
     let hook = "[[notify]]\nwebhook = 'http://10.77.0.3:8000/'\ngather = '0s'\nrepeat = '2s'\n";
     let mon_cf = format!("watch host\n{}", names.map(service).concat());
-    let site = Site::new(&mon_cf, OPEN, &format!("{PAGE}{hook}"));
+    let site = Cluster::new(&mon_cf, OPEN, &format!("{PAGE}{hook}"));
     let web = Web::start(&site, 8000, respond_ok);
     site.start();
-    names[..3].iter().for_each(|name| _ = site.shared.write(name, "host\n"));
+    names[..3].iter().for_each(|name| _ = site.setup.write(name, "host\n"));
     let pages = logged_in(&site, &format!("{}watches?find=mail", NODES[1]));
     pages.call(&["click", "text=Español"]);
     let line = pages.until(0, "Spanish", |line| has(line, "first", "3 servicios"));

@@ -1,7 +1,7 @@
 //! Seeded random days of orders and faults. Each exit code is compared with what the clients saw.
 //!
 //! `LATIDO_DAYS` is the number of days, and `LATIDO_DAYS_SEED` their seed.
-use super::{GROUPS, Shop, address};
+use super::{Cluster, GROUPS, address};
 use crate::world::dice::Dice;
 use crate::world::{NODES, group_of};
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ const STEPS_PER_DAY: usize = 12;
 const ANSWERED: Duration = Duration::from_millis(700);
 
 struct OrderDays {
-    shop: Shop,
+    shop: Cluster,
     dice: Dice,
     reloads: usize,
 }
@@ -25,7 +25,7 @@ impl OrderDays {
     fn servers_since(&self, group: &str, then: Instant) -> Vec<String> {
         let end = Instant::now() + ANSWERED;
         let answers = self.shop.wait("the client", || {
-            let answers = self.shop.client(group).answers(then, end);
+            let answers = self.shop.client_named(group).answers(then, end);
             let is_over = answers.last().is_some_and(|it| it.asked > end - ANSWERED);
             (is_over || Instant::now() > end).then_some(answers)
         });
@@ -149,7 +149,7 @@ impl OrderDays {
 fn ordinary_days_of_orders_have_exit_codes_that_the_clients_confirm() {
     let number = |name, usual| std::env::var(name).map_or(usual, |it| it.parse().expect(name));
     let dice = Dice(number("LATIDO_DAYS_SEED", 0));
-    let mut days = OrderDays { shop: Shop::open(), dice, reloads: 0 };
+    let mut days = OrderDays { shop: Cluster::open(), dice, reloads: 0 };
     for day in 0..number("LATIDO_DAYS", 3) {
         println!("day {day}");
         (0..STEPS_PER_DAY).for_each(|_| days.step());

@@ -2,10 +2,8 @@
 mod days;
 mod orders;
 
-use crate::world::{
-    Config, Link, NODES, PORT, PROGRAM, Scene, SceneBuilder, deref_to_scene, group_of, lan_machine,
-};
-use latido_lab::{CLIENT, ClientPlan, LabClient, Probe};
+use crate::world::{Config, Link, NODES, PORT, PROGRAM, SceneBuilder, group_of, lan_machine};
+use latido_lab::{CLIENT, ClientPlan, Probe};
 use rustix::process::Signal;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -22,17 +20,14 @@ fn port_of(group: &str) -> u16 {
 }
 
 /// Two nodes and a witness. Each group is an address, and tracks the server that answers there.
-struct Shop {
-    // Declared first, so that requests stop before the nodes are removed.
-    clients: [LabClient; 2],
-    scene: Scene,
-}
+type Cluster = crate::world::Cluster<TwoGroups>;
 
-deref_to_scene!(Shop);
+/// Each of [`GROUPS`] has a client of its name.
+struct TwoGroups;
 
-impl Shop {
+impl Cluster {
     /// Both groups are served by `pi`.
-    fn open() -> Shop {
+    fn open() -> Cluster {
         let scene = SceneBuilder::networks(&["lan"])
             .nodes([lan_machine("pi", 1), lan_machine("laptop", 2), lan_machine(WITNESS, 3)])
             .client(lan_machine(CLIENT, 10))
@@ -43,7 +38,9 @@ impl Shop {
             let plan = ClientPlan { interval: Duration::from_millis(10), ..plan };
             scene.client_on(CLIENT, plan)
         };
-        let shop = Shop { clients: GROUPS.map(client), scene };
+        let clients = GROUPS.map(|group| (group, client(group)));
+        let mut shop = Cluster::of(scene, TwoGroups);
+        clients.into_iter().for_each(|(group, client)| shop.add_client(group, client));
         shop.configure(20, "");
         shop.set_witness(true);
         for node in NODES {
@@ -109,18 +106,14 @@ impl Shop {
         self.set_process(WITNESS, "witness", on.then_some(&command));
     }
 
-    fn client(&self, group: &str) -> &LabClient {
-        &self.clients[usize::from(group == "dns")]
-    }
-
     fn served_by(&self, group: &str, node: &str) {
-        self.answered_by(self.client(group), node);
+        self.scene.answered_by(self.client_named(group), node);
     }
 
     /// Waits for the next answer to the group's client, and returns the node that sent it.
     fn server(&self, group: &str) -> String {
         let since = Instant::now();
-        let answer = || self.client(group).last_answer().filter(|(_, at)| *at > since);
+        let answer = || self.client_named(group).last_answer().filter(|(_, at)| *at > since);
         self.wait(format!("an answer from {group}"), answer).0
     }
 

@@ -1,11 +1,11 @@
 //! Single orders: what they print, what `status` says afterwards, and what the clients see.
-use super::{GROUPS, Shop};
+use super::{Cluster, GROUPS};
 use rustix::process::Signal;
 use std::time::Instant;
 
 #[test]
 fn a_switchover_is_shown_can_be_repeated_and_disarms_no_failover() {
-    let shop = Shop::open();
+    let shop = Cluster::open();
     shop.run("pi", "switchover", 0, "web moved to laptop, dns moved to laptop");
     shop.run("laptop", "status", 0, "not on pi: the last switchover sent it away from pi");
     shop.run("laptop", "switchover", 0, "web moved to pi");
@@ -24,7 +24,7 @@ fn a_switchover_is_shown_can_be_repeated_and_disarms_no_failover() {
 
 #[test]
 fn a_refused_failback_says_how_to_get_the_other_group_back() {
-    let shop = Shop::open();
+    let shop = Cluster::open();
     shop.run("pi", "switchover", 0, "");
     shop.set_server("pi", "dns", false);
     shop.wait("the check", || {
@@ -38,7 +38,7 @@ fn a_refused_failback_says_how_to_get_the_other_group_back() {
 
 #[test]
 fn a_move_to_a_node_that_cannot_serve_fails() {
-    let shop = Shop::open();
+    let shop = Cluster::open();
     for node in ["laptop", "pi"] {
         shop.set_server(node, "dns", false);
         shop.wait("the check", || {
@@ -51,7 +51,7 @@ fn a_move_to_a_node_that_cannot_serve_fails() {
 
 #[test]
 fn a_stop_that_costs_the_quorum_warns_and_a_restarted_witness_costs_nothing() {
-    let shop = Shop::open();
+    let shop = Cluster::open();
     shop.wait("the witness's votes", || {
         let status = shop.latido(super::WITNESS, &["witness", "status", "--json"]).1;
         status.contains(r#""state":"ok""#).then_some(())
@@ -75,7 +75,7 @@ fn a_stop_that_costs_the_quorum_warns_and_a_restarted_witness_costs_nothing() {
 
 #[test]
 fn sighup_is_refused_like_a_reload() {
-    let shop = Shop::open();
+    let shop = Cluster::open();
     shop.configure(20, "{ process = 'no-such-process', required = true }");
     shop.signal("pi", Signal::HUP);
     shop.logged("pi", 0, &["configuration not changed", "no-such-process: not running"]);
@@ -86,7 +86,7 @@ fn sighup_is_refused_like_a_reload() {
 
 #[test]
 fn maintenance_ends_as_its_advice_says() {
-    let shop = Shop::open();
+    let shop = Cluster::open();
     shop.run("laptop", "maintenance on --all", 0, "until `latido maintenance off --all`");
     shop.run("laptop", "maintenance off", 0, "still in maintenance: pi");
     shop.set_server("pi", "dns", false);
@@ -99,7 +99,7 @@ fn maintenance_ends_as_its_advice_says() {
 
 #[test]
 fn a_reinstalled_node_serves_once_its_peer_is_confirmed_dead() {
-    let shop = Shop::open();
+    let shop = Cluster::open();
     ["pi", "laptop"].iter().for_each(|node| _ = shop.cut_power(node));
     std::fs::remove_dir_all(&shop.state_args("laptop")[1]).unwrap();
     shop.configure(600, "");

@@ -1,5 +1,5 @@
 //! Tests of a pair linked only by a null-modem cable: at low speed, under load and with noise.
-use super::scene::{Pair, Path, Setup};
+use super::scene::{Cluster, Path, Setup};
 use crate::world::stalls::Stalls;
 use crate::world::{VIRTUAL, ms};
 use latido_config::line::{PERIOD_ON_LINE, frame_on_line};
@@ -15,7 +15,7 @@ fn period() -> Duration {
 }
 
 /// Starts two busy loops on each node.
-fn load(pair: &Pair) {
+fn load(pair: &Cluster) {
     for node in ["pi", "laptop"] {
         for number in 0..2 {
             let name = format!("load{number}");
@@ -34,7 +34,7 @@ impl Drop for StallReport {
     }
 }
 
-fn counter(pair: &Pair, node: &str, name: &str) -> u64 {
+fn counter(pair: &Cluster, node: &str, name: &str) -> u64 {
     pair.status(node)["counters"][name].as_u64().unwrap_or_default()
 }
 
@@ -43,7 +43,7 @@ fn holds(baud: u32, interval: u64, dead: u64) {
     let setup = Setup { paths: &[Path::Serial], baud, interval, dead, ..Setup::default() };
     // No client: its thousand requests a second would compete with the simulated cable for CPU
     // time.
-    let pair = Pair::powered(setup);
+    let pair = Cluster::powered(setup);
     pair.start_all();
     pair.settled("pi");
     load(&pair);
@@ -90,7 +90,7 @@ fn a_pair_at_115200_baud_with_dead_200ms_holds_under_load() {
 }
 
 /// Processor time that a node's engine has used, in hundredths of a second.
-fn ticks(pair: &Pair, node: &str) -> u64 {
+fn ticks(pair: &Cluster, node: &str) -> u64 {
     let pid = pair.node(node).engine().expect("an engine").pid;
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).expect("its statistics");
     let rest = stat.rsplit_once(')').expect("a name").1;
@@ -101,7 +101,7 @@ fn ticks(pair: &Pair, node: &str) -> u64 {
 #[test]
 fn garbage_at_full_rate_costs_no_valid_frame_and_little_cpu_time() {
     let setup = Setup { paths: &[Path::Serial], dead: ms(2000), ..Setup::default() };
-    let pair = Pair::running(setup);
+    let pair = Cluster::running(setup);
     let baseline = pair.baseline();
     let (sent, fresh) = (counter(&pair, "pi", "sent"), counter(&pair, "laptop", "fresh"));
     let (begin, used) = (Instant::now(), ticks(&pair, "laptop"));

@@ -1,5 +1,5 @@
 //! The peer's modem lines, simulated by a file because a pseudo-terminal has none.
-use super::scene::{Pair, Path, Setup};
+use super::scene::{Cluster, Path, Setup};
 use crate::world::ms;
 use latido_lab::cable::CableEnd;
 use std::fs;
@@ -10,9 +10,9 @@ const ALL: &str = "DSR DCD CTS";
 /// Long enough that any immediate reaction is certain to come first.
 const DEAD: u64 = 20_000;
 
-fn running(paths: &'static [Path]) -> Pair {
+fn running(paths: &'static [Path]) -> Cluster {
     let setup = Setup { dead: ms(DEAD), initial_dead: ms(DEAD), paths, ..Setup::default() };
-    let mut pair = Pair::powered(setup);
+    let mut pair = Cluster::powered(setup);
     let text = pair.text();
     let text = text.replace("baud = 115200", "baud = 115200\nmodem_lines = \"{dir}/lines\"");
     // Shorten `warn`, because half of `dead` exceeds the tests' timeout.
@@ -32,7 +32,7 @@ fn running(paths: &'static [Path]) -> Pair {
     pair
 }
 
-fn set(pair: &Pair, node: &str, lines: &str) {
+fn set(pair: &Cluster, node: &str, lines: &str) {
     let path = pair.node(node).dir().join("lines");
     let new = path.with_extension("new");
     fs::write(&new, lines).unwrap();
@@ -98,7 +98,7 @@ fn dropped_modem_lines_speed_up_the_takeover_after_a_power_cut() {
 
 #[test]
 fn a_three_wire_cable_needs_no_modem_lines() {
-    let pair = Pair::running(Setup::default());
+    let pair = Cluster::running(Setup::default());
     let status = pair.status("pi");
     let links = status["links"].as_array().unwrap();
     assert!(links.iter().all(|link| link["modem"].is_null()), "{status:#}");

@@ -2,7 +2,7 @@
 //! its peer starts them promptly, but only after their processes are gone.
 use super::scene::{NGINX, configure, etc};
 use crate::world::safety::TWO_OWNERS;
-use crate::world::{Config, NODES, Scene, SceneBuilder, group_of, lan_machine, takeover_bound};
+use crate::world::{Config, NODES, SceneBuilder, group_of, lan_machine};
 use latido_lab::{CROSSOVER, LAN};
 use rustix::process::Signal;
 use std::net::{IpAddr, Ipv4Addr};
@@ -39,14 +39,13 @@ enum OwnerFault {
 const FAULTS: [OwnerFault; 4] =
     [OwnerFault::CutOff, OwnerFault::Frozen, OwnerFault::Killed, OwnerFault::PowerCut];
 
-struct Trio {
-    scene: Scene,
-    /// The worst-case takeover time, as computed by `latido check`.
-    bound: Duration,
-}
+type Cluster = crate::world::Cluster<StubbornGroup>;
 
-impl Trio {
-    fn running() -> Trio {
+/// Two nodes and a witness, whose group has [`STUBBORN`].
+struct StubbornGroup;
+
+impl Cluster {
+    fn running() -> Cluster {
         let scene = SceneBuilder::pair().nodes([lan_machine(WITNESS, 4)]).build();
         let etc = etc(&scene);
         // Default times.
@@ -62,8 +61,7 @@ impl Trio {
             scene.write(node, "etc/init.d/stubborn", STUBBORN);
         }
         scene.spawn_witness(WITNESS, &["--udp", "eth0"]);
-        let bound = takeover_bound(&scene.summary());
-        let trio = Trio { scene, bound };
+        let trio = Cluster::of(scene, StubbornGroup).timed(Duration::ZERO);
         NODES.iter().for_each(|node| trio.scene.start(node));
         trio
     }
@@ -143,7 +141,7 @@ impl Trio {
 
 #[test]
 fn no_service_runs_on_both_nodes_however_the_owner_fails() {
-    let trio = Trio::running();
+    let trio = Cluster::running();
     assert!(trio.bound <= Duration::from_secs(4), "default times: {:?}", trio.bound);
     for fault in FAULTS {
         trio.inject(fault);
@@ -152,7 +150,7 @@ fn no_service_runs_on_both_nodes_however_the_owner_fails() {
 
 #[test]
 fn a_status_query_that_outlasts_the_lease_does_not_stop_the_group_at_an_engine_restart() {
-    let trio = Trio::running();
+    let trio = Cluster::running();
     let (scene, owner) = (&trio.scene, trio.settled());
     scene.write(owner, "etc/init.d/stubborn", &STUBBORN.replace("status)", "status) sleep 3;"));
     let service = || std::fs::read(scene.path(owner, "etc/init.d/stubborn.pid")).expect("a PID");
@@ -165,7 +163,7 @@ fn a_status_query_that_outlasts_the_lease_does_not_stop_the_group_at_an_engine_r
 #[test]
 #[ignore = "prints figures for docs/performance.md"]
 fn figures_of_takeovers_with_services() {
-    let trio = Trio::running();
+    let trio = Cluster::running();
     // Alternate the faults, because repeated engine crashes would trigger the restart back-off.
     let runs = std::env::var("LATIDO_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(50);
     let rounds: Vec<[Duration; 4]> =

@@ -1,5 +1,5 @@
 //! The time that a waiting client takes to learn of a power cut: `benches/figures waiting`.
-use super::scene::WaitingSite;
+use super::scene::Cluster;
 use crate::world::safety::Overlap;
 use crate::world::{NODES, SOON, VIRTUAL, ms, uml};
 use latido_platform::netlink::{TcpEnds, unfinished_tcp};
@@ -67,7 +67,7 @@ impl Drop for ClientProgram {
     }
 }
 
-fn start_keepalived(site: &WaitingSite) {
+fn start_keepalived(site: &Cluster) {
     site.safety.set(Overlap::Allowed);
     for (node, priority) in NODES.into_iter().zip([200, 100]) {
         let text = format!(
@@ -84,7 +84,7 @@ fn start_keepalived(site: &WaitingSite) {
 
 /// The time from the address's arrival on the new owner until the last connection has ended.
 fn measure(service: &WaitedService, count: usize, is_latido: bool) -> String {
-    let site = WaitingSite::new("", "");
+    let site = Cluster::new("", "");
     let (server, client, greeting) =
         (SocketAddr::new(VIRTUAL, service.port), service.client, (service.greeting)());
     let places = NODES.map(|_| latido_testing::TempDir::new());

@@ -6,7 +6,7 @@ use crate::world::{Config, GROUP, Link, NODES, PAIR, SOON, Scene, VIRTUAL};
 use latido_api::tickle::CONNECTIONS_MAX;
 use latido_testing::wait_for;
 use rustix::process::Signal;
-use scene::{BOTH, FEED, SERVER, WaitingSite, end_of};
+use scene::{BOTH, Cluster, FEED, SERVER, end_of};
 use socket2::{Domain, Socket, Type};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 
@@ -18,7 +18,7 @@ const FIREWALL: &str = "table inet wall { chain input { type filter hook input p
 
 #[test]
 fn a_takeover_wakes_clients_through_the_firewalls_of_all_machines() {
-    let site = WaitingSite::new("", "");
+    let site = Cluster::new("", "");
     for node in NODES {
         site.nft(node, FIREWALL);
         site.node(node).spawn("server", SERVER.split(' ')).expect("socat");
@@ -32,7 +32,7 @@ fn a_takeover_wakes_clients_through_the_firewalls_of_all_machines() {
 
 #[test]
 fn clients_are_woken_if_only_a_syn_may_begin_a_connection_and_the_first_rounds_are_lost() {
-    let site = WaitingSite::with_server();
+    let site = Cluster::with_server();
     let strict = FIREWALL.replace("udp dport", "tcp flags != syn ct state new drop; udp dport");
     site.nft("laptop", &strict);
     let waiting = [site.connect_known(VIRTUAL, "laptop")];
@@ -46,7 +46,7 @@ fn clients_are_woken_if_only_a_syn_may_begin_a_connection_and_the_first_rounds_a
 
 #[test]
 fn planned_moves_wake_the_newest_clients_of_a_server_that_stops_after_its_address() {
-    let site = WaitingSite::with_server();
+    let site = Cluster::with_server();
     // Over IPv6, the server's FIN may still leave from an address that is gone.
     let waiting = [site.connect(VIRTUAL, FEED)];
     site.latido_ok("pi", &["switchover"]);
@@ -59,7 +59,7 @@ fn planned_moves_wake_the_newest_clients_of_a_server_that_stops_after_its_addres
 
 #[test]
 fn a_move_back_wakes_a_client_that_has_reconnected_from_the_same_port() {
-    let site = WaitingSite::new("", "");
+    let site = Cluster::new("", "");
     for node in NODES {
         site.node(node).spawn("server", SERVER.split(' ')).expect("socat");
     }
@@ -84,7 +84,7 @@ fn a_move_back_wakes_a_client_that_has_reconnected_from_the_same_port() {
 
 #[test]
 fn the_list_survives_new_keys_and_restarts_of_the_companions() {
-    let site = WaitingSite::with_server();
+    let site = Cluster::with_server();
     let older = site.connect_known(VIRTUAL, "laptop");
     site.change_keys();
     let lists = || site.run_ok("laptop", &["nft", "list table ip lists"]);
@@ -100,8 +100,8 @@ fn the_list_survives_new_keys_and_restarts_of_the_companions() {
 }
 
 /// Gives each node a container that publishes [`FEED`], and forwards port 2000 to the client.
-fn with_containers() -> WaitingSite {
-    let site = WaitingSite::new("", "");
+fn with_containers() -> Cluster {
+    let site = Cluster::new("", "");
     // The check for two owners would object to the same address on both bridges.
     for (node, net) in NODES.into_iter().zip(17..) {
         let bridge = format!(
@@ -171,7 +171,7 @@ fn no_companion_runs_if_the_key_turns_it_off_or_the_only_link_is_serial() {
 
 #[test]
 fn past_the_limit_the_oldest_clients_are_woken_and_status_says_so() {
-    let site = WaitingSite::with_server();
+    let site = Cluster::with_server();
     let oldest = [site.connect_known(VIRTUAL, "laptop")];
     // Connections that are never accepted, and closed by their client, need no descriptors.
     site.sh("pi", "sysctl -qw net.core.somaxconn=30000");
@@ -193,7 +193,7 @@ fn past_the_limit_the_oldest_clients_are_woken_and_status_says_so() {
 #[test]
 fn the_list_takes_another_link_if_one_passes_only_heartbeats() {
     for card in ["eth0", "eth1"] {
-        let site = WaitingSite::new("", "");
+        let site = Cluster::new("", "");
         let wall = format!(
             "table inet wall {{ chain in {{ type filter hook input priority 0;
              iifname {card} udp dport 7698 drop; }}; }}"
@@ -209,7 +209,7 @@ fn the_list_takes_another_link_if_one_passes_only_heartbeats() {
 
 #[test]
 fn a_standby_that_gets_no_list_is_a_problem_until_it_does() {
-    let site = WaitingSite::new("", "");
+    let site = Cluster::new("", "");
     let wall =
         "table inet wall { chain in { type filter hook input priority 0; udp dport 7698 drop; }; }";
     site.nft("laptop", wall);

@@ -1,5 +1,5 @@
 //! A pair with an IPv4 and an IPv6 address, and clients that wait on open connections.
-use crate::world::{Config, GROUP, Scene, SceneBuilder, VIRTUAL, deref_to_scene};
+use crate::world::{Config, GROUP, SceneBuilder, VIRTUAL};
 use latido_lab::CLIENT;
 use std::io::{ErrorKind, Read};
 use std::net::{IpAddr, Ipv6Addr, TcpStream};
@@ -15,16 +15,15 @@ pub(super) const SERVER: &str =
 const COUNTER: &str = "table ip lists { chain input { type filter hook input priority 100;
     udp dport 7698 udp length > 80 counter; }; }";
 
-pub(super) struct WaitingSite {
-    scene: Scene,
-}
+pub(super) type Cluster = crate::world::Cluster<DualStack>;
 
-deref_to_scene!(WaitingSite);
+/// The nodes and the client have both kinds of address.
+pub(super) struct DualStack;
 
-impl WaitingSite {
+impl Cluster {
     /// Machines whose daemons do not run yet. The group has these keys, and begins with these
     /// resources.
-    pub(super) fn new(keys: &str, resources: &str) -> WaitingSite {
+    pub(super) fn new(keys: &str, resources: &str) -> Cluster {
         let mut builder = SceneBuilder::pair();
         let machines = builder.plan.nodes.iter_mut().chain(&mut builder.plan.clients);
         for (number, machine) in (1..).zip(machines) {
@@ -38,13 +37,13 @@ impl WaitingSite {
              {{ address = '{VIRTUAL_V6}/64', interface = 'eth0' }}]\n",
             Config { timing: "dead=2s", ..Config::PAIR }
         ));
-        WaitingSite { scene }
+        Cluster::of(scene, DualStack)
     }
 
     /// A running pair whose group starts [`SERVER`] before its addresses, and stops it after them.
-    pub(super) fn with_server() -> WaitingSite {
+    pub(super) fn with_server() -> Cluster {
         let site =
-            WaitingSite::new("", &format!("{{ run = {:?} }},", Vec::from_iter(SERVER.split(' '))));
+            Cluster::new("", &format!("{{ run = {:?} }},", Vec::from_iter(SERVER.split(' '))));
         site.start_and_settle();
         site
     }

@@ -1,5 +1,5 @@
 //! DHCP leases, with the real dhclient and Debian's script, and dnsmasq on the office's router.
-use super::scene::{Office, TWO_UPLINKS};
+use super::scene::{Cluster, TWO_UPLINKS};
 use super::source::{ADDRESS, SOURCE, group};
 
 /// Debian's script, without the hooks that would change this machine's name servers and clock.
@@ -11,7 +11,7 @@ const DHCLIENT: &str = "mount -t tmpfs tmpfs /etc/dhcp && \
     echo 'supersede dhcp-renewal-time 3;' >> /etc/dhcp/dhclient.conf && \
     exec dhclient -4 -d --no-pid -lf /etc/dhcp/leases eth0";
 
-impl Office {
+impl Cluster {
     /// Makes the office's router lease this address from now on.
     fn lease(&self, address: &str, router: &str) {
         self.end("router-a", "dnsmasq");
@@ -40,7 +40,7 @@ impl Office {
 
 #[test]
 fn a_source_and_uplinks_follow_a_lease_that_changes_address_and_router() {
-    let office = Office::new(&(group(SOURCE) + TWO_UPLINKS));
+    let office = Cluster::new(&(group(SOURCE) + TWO_UPLINKS));
     office.sh("pi", "ip -4 address flush dev eth0");
     office.lease("192.168.1.50", "192.168.1.1");
     office.start_dhclient();
@@ -72,7 +72,7 @@ fn a_source_and_uplinks_follow_a_lease_that_changes_address_and_router() {
 
 #[test]
 fn a_route_added_before_the_lease_does_not_block_that_of_dhclient() {
-    let office = Office::new(&group("{ route = \"default via 192.168.1.1\" }"));
+    let office = Cluster::new(&group("{ route = \"default via 192.168.1.1\" }"));
     office.sh("pi", "ip -4 address flush dev eth0");
     office.start("pi");
     office.wait_source(ADDRESS);

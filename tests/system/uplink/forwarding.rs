@@ -1,5 +1,5 @@
 //! `pi` as a router that forwards connections from the Internet to `laptop`.
-use super::scene::{Office, TWO_UPLINKS, serve_at, source_address};
+use super::scene::{Cluster, TWO_UPLINKS, serve_at, source_address};
 
 /// Port 81 of `pi` is forwarded to the laptop.
 const FIREWALL: &str = "table ip nat {
@@ -8,9 +8,9 @@ const FIREWALL: &str = "table ip nat {
     oifname != eth2 ip saddr 10.78.0.0/24 masquerade; }
 }";
 
-impl Office {
+impl Cluster {
     /// Each router forwards its port 81 to `pi`; the second one routes to the laptop, too.
-    fn forwarding(self, pi_for_lte: &str) -> Office {
+    fn forwarding(self, pi_for_lte: &str) -> Cluster {
         self.write("pi", "firewall", FIREWALL);
         self.load_firewall();
         self.sh("pi", "echo 1 > /proc/sys/net/ipv4/ip_forward");
@@ -48,7 +48,7 @@ impl Office {
 
 #[test]
 fn replies_of_forwarded_connections_leave_by_the_uplink_that_they_came_in_on() {
-    let office = Office::new(TWO_UPLINKS).forwarding("192.168.8.10");
+    let office = Cluster::new(TWO_UPLINKS).forwarding("192.168.8.10");
     let settings = "nft list ruleset; cat /proc/sys/net/ipv4/conf/*/src_valid_mark";
     let before = (office.routing("pi"), office.sh("pi", settings));
     assert!(office.connect_from("world", "100.64.2.2:81").is_err(), "not without Latido");
@@ -70,7 +70,7 @@ fn replies_of_forwarded_connections_leave_by_the_uplink_that_they_came_in_on() {
 
 #[test]
 fn two_routers_on_one_interface_each_get_their_replies() {
-    let office = Office::with_one_network(&super::machine::two_routers());
+    let office = Cluster::with_one_network(&super::machine::two_routers());
     let office = office.forwarding("192.168.1.10");
     office.start("pi");
     office.both_work("pi");

@@ -1,11 +1,11 @@
 //! IPv6 uplinks, with router advertisements from dnsmasq.
-use super::scene::{Office, TWO_UPLINKS, serve_at, source_address};
+use super::scene::{Cluster, TWO_UPLINKS, serve_at, source_address};
 use std::io::ErrorKind;
 use std::net::TcpStream;
 
 const WEB: &str = "[2001:db8:ff::80]:80";
 
-impl Office {
+impl Cluster {
     /// Gives a router the network 2001:db8:NUMBER::/64, and makes it drop packets from other source
     /// networks.
     fn give_ipv6(&self, router: &str, number: u8) {
@@ -35,7 +35,7 @@ impl Office {
         });
     }
 
-    fn with_ipv6(self) -> Office {
+    fn with_ipv6(self) -> Cluster {
         self.sh("world", "ip address add 2001:db8:ff::80/128 dev lo nodad");
         serve_at(self.node("world"), WEB);
         self.give_ipv6("router-a", 1);
@@ -77,7 +77,7 @@ fn a_groups_default_route_and_source_override_an_advertised_route() {
     let resources = "{ address = \"2001:db8:1::100/64\", interface = \"eth0\" }, \
                      { route = \"default via 2001:db8:1::1 dev eth0 metric 100\" }, \
                      { source = \"2001:db8:1::100\" }";
-    let office = Office::new(&(super::source::group(resources) + TWO_UPLINKS)).with_ipv6();
+    let office = Cluster::new(&(super::source::group(resources) + TWO_UPLINKS)).with_ipv6();
     office.start("pi");
     office.both_work("pi");
     office.wait("the uplink to have the group's router", || {
@@ -92,7 +92,7 @@ fn a_groups_default_route_and_source_override_an_advertised_route() {
 
 #[test]
 fn ipv6_changes_the_uplink_and_is_refused_while_the_one_in_use_has_none() {
-    let office = Office::new(TWO_UPLINKS).with_ipv6();
+    let office = Cluster::new(TWO_UPLINKS).with_ipv6();
     office.start("pi");
     office.both_work("pi");
     office.ipv6_leaves_by(1);
@@ -119,7 +119,7 @@ fn ipv6_changes_the_uplink_and_is_refused_while_the_one_in_use_has_none() {
 
 #[test]
 fn replies_of_forwarded_ipv6_connections_leave_by_the_uplink_that_they_came_in_on() {
-    let office = Office::new(TWO_UPLINKS).with_ipv6();
+    let office = Cluster::new(TWO_UPLINKS).with_ipv6();
     office.give_ipv6("router-b", 2);
     // The laptop is in a network delegated by the second provider.
     let router = "echo 2 | tee /proc/sys/net/ipv6/conf/eth[01]/accept_ra; \
@@ -153,7 +153,7 @@ fn two_routers_on_one_interface_are_distinguished_by_gateway6() {
             super::scene::PROBES
         )
     };
-    let office = Office::with_one_network(&(way("fibre", 1) + &way("lte", 2))).with_ipv6();
+    let office = Cluster::with_one_network(&(way("fibre", 1) + &way("lte", 2))).with_ipv6();
     office.give_ipv6("router-b", 2);
     office.start("pi");
     office.both_work("pi");

@@ -1,5 +1,5 @@
 //! Routers and uplinks that fail and recover.
-use super::scene::{Office, PROBES, source_address};
+use super::scene::{Cluster, PROBES, source_address};
 use rustix::process::Signal;
 use std::time::{Duration, Instant};
 
@@ -12,8 +12,8 @@ fn ways(hold: &str) -> String {
 }
 
 /// An office with `pi` running and both uplinks up.
-fn running(hold: &str) -> Office {
-    let office = Office::new(&ways(hold));
+fn running(hold: &str) -> Cluster {
+    let office = Cluster::new(&ways(hold));
     office.start("pi");
     office.both_work("pi");
     office
@@ -21,7 +21,7 @@ fn running(hold: &str) -> Office {
 
 #[test]
 fn traffic_moves_to_the_other_uplink_when_one_fails() {
-    let office = Office::new(&ways("1s"));
+    let office = Cluster::new(&ways("1s"));
     let before = office.routing("pi");
     assert_eq!(office.active_uplink("pi"), Some("fibre"), "by the machine's own default route");
     office.start("pi");
@@ -90,7 +90,7 @@ fn an_uplink_without_dns_is_abandoned_and_a_flapping_one_is_held_down() {
 
 #[test]
 fn dns_replies_suffice_only_on_an_uplink_that_never_passed_pings() {
-    let office = Office::new(&ways("1s"));
+    let office = Cluster::new(&ways("1s"));
     office.drop_at("router-b", "ip protocol icmp");
     office.start("pi");
     office.both_work("pi");
@@ -106,7 +106,7 @@ fn the_failure_of_a_shared_uplink_moves_no_group() {
                  resources = [{ address = \"192.168.1.100/24\", interface = \"eth0\" }]\n\
                  needs = [\"uplink\"]\n";
     let way = format!("[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\n{PROBES}");
-    let office = Office::new(&format!("{group}{}", way.replace("200ms", "2s")));
+    let office = Cluster::new(&format!("{group}{}", way.replace("200ms", "2s")));
     let nodes = ["pi", "laptop"];
     let is = |node, state: &str| {
         office.wait_status(node, state, |status| {
@@ -175,7 +175,7 @@ fn a_manual_choice_survives_a_reboot_and_a_crash() {
 fn a_group_that_needs_an_uplink_moves_to_a_node_that_has_one() {
     let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\nresources = []\n";
     // The group has an address on the second router's network, so it needs an uplink.
-    let office = Office::new(&format!("{group}{}address = \"192.168.8.100/24\"\n", ways("1s")));
+    let office = Cluster::new(&format!("{group}{}address = \"192.168.8.100/24\"\n", ways("1s")));
     office.serve([192, 168, 8, 100].into());
     office.start("pi");
     office.start("laptop");
@@ -219,7 +219,7 @@ fn a_group_runs_without_the_address_of_a_missing_uplink() {
     };
     let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\nresources = []\n";
     let office =
-        Office::new(&(group.to_owned() + &way("fibre", "eth0", 1) + &way("lte", "eth1", 8)));
+        Cluster::new(&(group.to_owned() + &way("fibre", "eth0", 1) + &way("lte", "eth1", 8)));
     let scene = &office.scene;
     let has = |network: u8, nodes: &[&str]| {
         let address = [192, 168, network, 100].into();

@@ -1,6 +1,6 @@
 //! Interference from the rest of the system: VPNs, manual route changes, cables, DHCP and strict
 //! filters.
-use super::scene::{Office, PROBES};
+use super::scene::{Cluster, PROBES};
 use std::time::Instant;
 
 /// Both routers are on the office network.
@@ -25,7 +25,7 @@ fn without_policy() -> String {
 
 #[test]
 fn two_routers_on_one_interface_are_probed_and_used_separately() {
-    let office = Office::with_one_network(&two_routers());
+    let office = Cluster::with_one_network(&two_routers());
     office.start("pi");
     office.both_work("pi");
     office.leaves_by("pi", "fibre");
@@ -40,7 +40,7 @@ fn two_routers_on_one_interface_are_probed_and_used_separately() {
 #[test]
 fn an_unconfigured_route_is_used_when_all_uplinks_are_down() {
     let fibre = "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\ngateway = \"192.168.1.1\"\n";
-    let office = Office::new(&format!("{fibre}{PROBES}"));
+    let office = Cluster::new(&format!("{fibre}{PROBES}"));
     office.sh("pi", "ip route replace default via 192.168.8.1");
     office.start("pi");
     office.leaves_by("pi", "fibre");
@@ -55,7 +55,7 @@ fn a_spare_uplink_is_probed_by_http_and_supports_hosting_provider_routes() {
     let spare = "gateway = \"192.168.8.1\"\nhttp = \"http://www.example.com/\"\n";
     // The page's address is not among the configured targets.
     let ways = without_policy().replace(", \"198.51.100.80\"]", ", \"198.51.100.54\"]");
-    let office = Office::new(&(ways + spare));
+    let office = Cluster::new(&(ways + spare));
     let alone = "ip address flush dev eth1; ip address add 192.168.8.10/32 dev eth1; \
                  ip route add 192.168.8.1 dev eth1";
     office.sh("pi", alone);
@@ -69,7 +69,7 @@ fn a_spare_uplink_is_probed_by_http_and_supports_hosting_provider_routes() {
 
 #[test]
 fn external_route_changes_are_tolerated_and_a_vpn_takes_precedence() {
-    let office = Office::new(&without_policy());
+    let office = Cluster::new(&without_policy());
     // The route that a DHCP lease would add.
     office.sh("pi", "ip route add default via 192.168.8.1 dev eth1 metric 200");
     // Set up routing as wg-quick does. Another network of this machine stands in for the tunnel.

@@ -1,5 +1,5 @@
 //! Dynamic DNS and notifications while an uplink is down.
-use super::scene::{Office, PROBES};
+use super::scene::{Cluster, PROBES};
 use crate::world::SOON;
 use latido_lab::wait;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -33,7 +33,7 @@ security = "none"
 "#;
 
 /// Serves that page until the test ends.
-fn serve_public_address(office: &Office) {
+fn serve_public_address(office: &Cluster) {
     let listen = || TcpListener::bind(PAGE);
     let world = office.node("world");
     let listener = world.inside(listen).expect("it is on").expect("a port");
@@ -51,7 +51,7 @@ fn serve_public_address(office: &Office) {
 }
 
 /// An office with two uplinks and these configuration tables. No daemon is running yet.
-fn office(tables: &str) -> Office {
+fn office(tables: &str) -> Cluster {
     let way = |name: &str, interface: &str, router: &str| {
         format!(
             "[[uplink]]\nname = \"{name}\"\ninterface = \"{interface}\"\ngateway = \
@@ -59,7 +59,7 @@ fn office(tables: &str) -> Office {
         )
     };
     let ways = way("fibre", "eth0", "192.168.1.1") + &way("lte", "eth1", "192.168.8.1");
-    let office = Office::new(&format!("{ways}{tables}"));
+    let office = Cluster::new(&format!("{ways}{tables}"));
     // As is usual with DHCP, the machine's only name server is its first router.
     let passes = "ip daddr 192.168.1.1 udp dport 53 dnat to 198.51.100.53";
     office.sh("router-a", &format!("nft add rule ip nat in {passes}"));
@@ -92,7 +92,7 @@ fn the_dns_name_follows_the_working_uplink() {
 }
 
 /// Accepts all mail until the test ends, and returns the subjects.
-fn take_mail(office: &Office) -> Receiver<String> {
+fn take_mail(office: &Cluster) -> Receiver<String> {
     let (received, subjects) = channel();
     let world = office.node("world");
     let listen = || TcpListener::bind("198.51.100.80:25");

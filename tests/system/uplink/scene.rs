@@ -5,7 +5,7 @@
 //!      │  └───── eth1 [mobile]  router-b ── [line-b] ──┴─ world: name server, web server
 //!      └──────── eth2 [crossover]
 //! ```
-use crate::world::{Config, Link, Scene, SceneBuilder, deref_to_scene, machine, port, run};
+use crate::world::{Config, Link, Scene, SceneBuilder, machine, port, run};
 use latido_lab::Node;
 use rustix::process::Signal;
 use serde_json::Value;
@@ -62,11 +62,10 @@ table ip line {
   chain pass { type filter hook forward priority filter; }
 }";
 
-pub(crate) struct Office {
-    pub(crate) scene: Scene,
-}
+pub(crate) type Cluster = crate::world::Cluster<TwoRouters>;
 
-deref_to_scene!(Office);
+/// Each router has a line to the machine `world`.
+pub(crate) struct TwoRouters;
 
 /// Builds the network. `mobile` is the network and address of the second router.
 fn machines(mobile: (&str, [u8; 4])) -> Scene {
@@ -93,20 +92,20 @@ fn machines(mobile: (&str, [u8; 4])) -> Scene {
         .build()
 }
 
-impl Office {
+impl Cluster {
     /// An office without running daemons. Each node has a default route via the first router,
     /// without a metric.
-    pub(crate) fn new(uplinks: &str) -> Office {
-        Self::of(machines(("mobile", [192, 168, 8, 1])), uplinks)
+    pub(crate) fn new(uplinks: &str) -> Cluster {
+        Self::routed(machines(("mobile", [192, 168, 8, 1])), uplinks)
     }
 
-    /// Like [`Office::new`], with both routers in one network.
-    pub(crate) fn with_one_network(uplinks: &str) -> Office {
-        Self::of(machines(("office", [192, 168, 1, 2])), uplinks)
+    /// Like [`Cluster::new`], with both routers in one network.
+    pub(crate) fn with_one_network(uplinks: &str) -> Cluster {
+        Self::routed(machines(("office", [192, 168, 1, 2])), uplinks)
     }
 
-    fn of(scene: Scene, uplinks: &str) -> Office {
-        let office = Office { scene };
+    fn routed(scene: Scene, uplinks: &str) -> Cluster {
+        let office = Cluster::of(scene, TwoRouters);
         for router in ["router-a", "router-b"] {
             office.write(router, "nat", NAT);
             let path = office.node(router).dir().join("nat");

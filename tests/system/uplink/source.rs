@@ -1,5 +1,5 @@
 //! `source` and `route`: whatever happens to Latido, the machine's own routes stay as they are.
-use super::scene::{Office, TWO_UPLINKS};
+use super::scene::{Cluster, TWO_UPLINKS};
 use rustix::process::Signal;
 
 pub(super) const ADDRESS: &str = "192.168.1.100";
@@ -15,7 +15,7 @@ pub(super) fn group(resources: &str) -> String {
 /// The long `monitor` interval shows that reactions do not come from polling.
 pub(super) const SOURCE: &str = "{ source = \"192.168.1.100\", monitor = \"1h\" }";
 
-impl Office {
+impl Cluster {
     /// Waits until `pi`'s connections come from this address.
     pub(super) fn wait_source(&self, address: &str) {
         self.wait(format!("connections to come from {address}"), || {
@@ -40,7 +40,7 @@ impl Office {
 
 /// Runs with a second default route, which must not replace the first.
 fn survives_everything(metric: u32, uplinks: &str) {
-    let office = Office::new(&(group(SOURCE) + uplinks));
+    let office = Cluster::new(&(group(SOURCE) + uplinks));
     let routes = format!(
         "ip route del default; ip route add default via 192.168.1.1 metric {metric} proto dhcp; \
          ip route add default via 192.168.8.1 metric 200"
@@ -98,7 +98,7 @@ fn the_default_route_also_survives_with_uplinks_and_without_a_metric() {
 
 #[test]
 fn the_source_follows_external_changes_of_the_default_route() {
-    let office = Office::with_one_network(&group(SOURCE));
+    let office = Cluster::with_one_network(&group(SOURCE));
     office.start("pi");
     office.wait_source(ADDRESS);
 
@@ -129,7 +129,7 @@ fn the_source_follows_external_changes_of_the_default_route() {
 
 #[test]
 fn the_source_is_not_used_on_another_interface_when_its_own_has_lost_its_router() {
-    let office = Office::new(&group(SOURCE));
+    let office = Cluster::new(&group(SOURCE));
     let leased = "ip address change 192.168.1.10/24 dev eth0 valid_lft 3000 preferred_lft 3000; \
                   ip route del default; ip route add default via 192.168.1.1 metric 100; \
                   ip route add default via 192.168.8.1 metric 200";
@@ -147,7 +147,7 @@ fn an_ipv6_source_leaves_the_route_alone_and_stop_clears_up_after_a_crash() {
     let resources = "{ address = \"2001:db8:1::100/64\", interface = \"eth0\" }, \
                      { source = \"2001:db8:1::100\" }, \
                      { route = \"10.9.0.0/24 via 192.168.1.1 src 192.168.1.100 table 9\" }";
-    let office = Office::new(&group(resources));
+    let office = Cluster::new(&group(resources));
     let own = "ip address add 2001:db8:1::10/64 dev eth0 nodad; \
                ip route add default via fe80::1 dev eth0";
     office.sh("pi", own);

@@ -1,8 +1,8 @@
 //! VPNs: the real wg-quick, one that sets the default route, and Tailscale's rules.
-use super::scene::{Office, TWO_UPLINKS};
+use super::scene::{Cluster, TWO_UPLINKS};
 use super::source::{ADDRESS, SOURCE, group};
 
-impl Office {
+impl Cluster {
     /// Runs a command with a private `/run`, for the socket of wireguard-go. wg-quick starts that
     /// program if the kernel has no WireGuard.
     fn with_own_run(&self, machine: &str, command: &str) -> String {
@@ -44,7 +44,7 @@ impl Office {
 
 #[test]
 fn wg_quick_keeps_its_traffic_across_an_uplink_change_and_can_be_stopped() {
-    let office = Office::new(&(group(SOURCE) + TWO_UPLINKS));
+    let office = Cluster::new(&(group(SOURCE) + TWO_UPLINKS));
     office.sh("pi", "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 2 > $it; done");
     let before = office.routing("pi");
     office.describe_tunnel();
@@ -69,7 +69,7 @@ fn wg_quick_keeps_its_traffic_across_an_uplink_change_and_can_be_stopped() {
 
 #[test]
 fn a_vpn_that_has_the_default_route_keeps_it_and_another_interface_is_named() {
-    let office = Office::new(TWO_UPLINKS);
+    let office = Cluster::new(TWO_UPLINKS);
     office.sh("pi", "ip route del default; ip route add default via 192.168.1.1 metric 100");
     office.start("pi");
     office.both_work("pi");
@@ -104,7 +104,7 @@ fn a_vpn_that_has_the_default_route_keeps_it_and_another_interface_is_named() {
 /// Debian does not package Tailscale, so the test adds the rules that Tailscale sets on Linux.
 #[test]
 fn packets_with_the_mark_of_tailscale_change_the_uplink_too() {
-    let office = Office::new(TWO_UPLINKS);
+    let office = Cluster::new(TWO_UPLINKS);
     let mark = "fwmark 0x80000/0xff0000";
     let rules = format!(
         "ip rule add pref 5210 {mark} lookup main; ip rule add pref 5230 {mark} lookup default; \

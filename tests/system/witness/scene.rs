@@ -5,17 +5,13 @@
 //!                  pi ──[pair]── laptop      heartbeats: pair, and each node's way to the witness
 //!                   └─── pico ──────┘        (two networks of their own, or two null-modems)
 //! ```
-use crate::world::safety::Overlap;
-use crate::world::stalls::Stalls;
-use crate::world::verdict::one_owner;
 use crate::world::{
-    Config, GROUP, Link, NODES, SOON, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine,
-    machine, port, takeover_bound,
+    Config, GROUP, Link, NODES, SOON, Scene, SceneBuilder, VIRTUAL, lan_machine, machine, port,
 };
-use latido_lab::{CLIENT, LabClient};
+use latido_lab::CLIENT;
 use rustix::process::Signal;
 use std::net::IpAddr;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 pub(crate) const WITNESS: &str = "pico";
 /// The margin on top of the bound, for latency, scheduling, adding the address and polling.
@@ -28,41 +24,8 @@ pub(crate) enum WitnessLink {
     Serial,
 }
 
-/// A client on the LAN that sends a request every 2 ms.
-pub(crate) struct LanClient {
-    client: LabClient,
-    since: Instant,
-}
-
-impl LanClient {
-    pub(crate) fn start(scene: &Scene) -> LanClient {
-        scene.safety.set(Overlap::Silent);
-        let client = scene.udp_client(CLIENT, Duration::from_millis(2));
-        LanClient { client, since: Instant::now() }
-    }
-
-    /// Asserts that the client's answers never showed two owners.
-    pub(crate) fn assert_single_owner(&self, scene: &Scene) {
-        let (from, to) = (self.since, Instant::now());
-        // The client started before any node had the address, so the first arrival is not a move.
-        let moves = scene.lab.ownership().held(VIRTUAL, from, to).arrivals - 1;
-        let answers = self.client.answers(from, to);
-        assert!(!answers.is_empty(), "the client was never answered");
-        one_owner([(CLIENT, answers)], moves, from).unwrap_or_else(|why| panic!("{why}"));
-    }
-}
-
 /// Two running nodes and their witness.
-pub(crate) struct Trio {
-    // Declared first, so that requests stop before the nodes are removed.
-    caller: LanClient,
-    scene: Scene,
-    stalls: Stalls,
-    way: WitnessLink,
-    pub(crate) bound: Duration,
-}
-
-deref_to_scene!(Trio);
+pub(crate) type Cluster = crate::world::Cluster<WitnessLink>;
 
 fn machines(way: WitnessLink) -> Scene {
     let node = |number: u8, name: &str, third: &str| {
@@ -117,9 +80,9 @@ pub(crate) fn text(
     )
 }
 
-impl Trio {
+impl Cluster {
     /// Starts all three, and waits until `pi` owns the group and has the witness's vote.
-    pub(crate) fn running(way: WitnessLink) -> Trio {
+    pub(crate) fn running(way: WitnessLink) -> Cluster {
         let scene = machines(way);
         scene.serve(VIRTUAL);
         let third = match way {
@@ -127,9 +90,8 @@ impl Trio {
             WitnessLink::Serial => Link::Serial(115_200),
         };
         scene.toml(&text("test", NODES, GROUP, VIRTUAL, &[Link::Udp("eth1"), third]));
-        let bound = bound(&scene);
-        let caller = LanClient::start(&scene);
-        let trio = Trio { caller, scene, stalls: Stalls::start(), way, bound };
+        assert_eq!(scene.summary()["witnesses"][0], WITNESS);
+        let trio = Cluster::of(scene, way).timed(ALLOWANCE).watched();
         trio.start_witness();
         for node in NODES {
             trio.start(node);
@@ -143,7 +105,7 @@ impl Trio {
     /// Starts `latido witness` on its links to both nodes.
     pub(crate) fn start_witness(&self) {
         let device = |cable| self.lab.serial_device(cable).display().to_string();
-        let (kind, [one, two]) = match self.way {
+        let (kind, [one, two]) = match self.setup {
             WitnessLink::Udp => ("--udp", ["eth1", "eth2"].map(str::to_owned)),
             WitnessLink::Serial => ("--serial", [0, 1].map(device)),
         };
@@ -166,24 +128,6 @@ impl Trio {
     pub(crate) fn wait_vote(&self, from: usize) {
         self.logged(WITNESS, from, &["has the vote for group"]);
     }
-
-    /// Asserts that a takeover stayed within the bound from `latido check`, allowing for stalls of
-    /// the host.
-    pub(crate) fn assert_within_bound(&self, what: &str, since: Instant, until: Instant) {
-        self.stalls.assert_within(what, since, until, self.bound + ALLOWANCE);
-    }
-
-    /// Asserts that the client's answers never showed two owners.
-    pub(crate) fn assert_single_owner(&self) {
-        self.caller.assert_single_owner(&self.scene);
-    }
-}
-
-/// The worst-case takeover time, as computed by `latido check`.
-pub(crate) fn bound(scene: &Scene) -> Duration {
-    let summary = scene.summary();
-    assert_eq!(summary["witnesses"][0], WITNESS, "{summary}");
-    takeover_bound(&summary)
 }
 
 /// Longer than any lease, and than a witness's wait after its start.

@@ -1,11 +1,11 @@
 //! Tests of the witness's third vote, and of the effects of losing it.
-use super::scene::{LONG, Trio, WITNESS, WitnessLink};
-use crate::world::{GROUP, NODES, VIRTUAL};
+use super::scene::{Cluster, LONG, WITNESS, WitnessLink};
+use crate::world::{GROUP, NODES};
 
 #[test]
 fn a_power_cut_of_the_owner_causes_a_takeover() {
     for way in [WitnessLink::Udp, WitnessLink::Serial] {
-        let trio = Trio::running(way);
+        let trio = Cluster::running(way);
         let cut = trio.cut_power("pi");
         let taken = trio.taken_by("laptop");
         trio.assert_within_bound(&format!("{way:?}: taken over"), cut, taken);
@@ -22,7 +22,7 @@ fn a_power_cut_of_the_owner_causes_a_takeover() {
 
 #[test]
 fn a_restarted_witness_moves_nothing() {
-    let trio = Trio::running(WitnessLink::Udp);
+    let trio = Cluster::running(WitnessLink::Udp);
     for _ in 0..2 {
         let from = trio.end_of_log(WITNESS);
         trio.kill_witness();
@@ -43,7 +43,7 @@ fn a_restarted_witness_moves_nothing() {
 
 #[test]
 fn without_the_witness_nothing_moves_and_nobody_takes_over() {
-    let trio = Trio::running(WitnessLink::Udp);
+    let trio = Cluster::running(WitnessLink::Udp);
     trio.wait_status("laptop", "that it votes", |status| {
         (status["ready"] == true && status["groups"][0]["blind_left_ms"].is_null()).then_some(())
     });
@@ -53,7 +53,7 @@ fn without_the_witness_nothing_moves_and_nobody_takes_over() {
     let problem = trio.wait_problem("pi", &["witness pico is dead"]);
     assert!(problem.contains("another failure stops every group"), "{problem}");
     trio.cut_power("pi");
-    trio.wait("the address to go", || trio.holders(VIRTUAL).is_empty().then_some(()));
+    trio.wait("the address to go", || trio.holders().is_empty().then_some(()));
     trio.assert_holder_stays(None, trio.bound * 6);
     let from = trio.end_of_log(WITNESS);
     trio.start_witness();
@@ -65,7 +65,7 @@ fn without_the_witness_nothing_moves_and_nobody_takes_over() {
 #[test]
 fn nodes_that_see_only_the_witness_have_one_owner() {
     for way in [WitnessLink::Udp, WitnessLink::Serial] {
-        let trio = Trio::running(way);
+        let trio = Cluster::running(way);
         trio.node("laptop").set_cable("pair", false).unwrap();
         for (node, peer) in [NODES, [NODES[1], NODES[0]]].map(|pair| (pair[0], pair[1])) {
             trio.wait_status(node, "the peer is dead", |status| {
@@ -95,7 +95,7 @@ fn nodes_that_see_only_the_witness_have_one_owner() {
 
 #[test]
 fn an_unknown_sender_is_reported_and_gets_no_vote() {
-    let trio = Trio::running(WitnessLink::Udp);
+    let trio = Cluster::running(WitnessLink::Udp);
     let from = trio.end_of_log(WITNESS);
     trio.kill_witness();
     trio.write(WITNESS, "keys", &format!("use 1\n1 {}\n", "6b".repeat(32)));

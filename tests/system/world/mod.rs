@@ -1,9 +1,11 @@
 //! The shared setup of the system tests: machines in network namespaces that run the real daemon.
 //!
 //! [`SceneBuilder`] creates the machines, [`Config`] is their `latido.toml`, and [`Scene`] starts
-//! daemons, runs commands and waits. The tests need root. A failing test prints the nodes' logs.
+//! daemons, runs commands and waits. A [`Cluster`] adds clients and a suite's own parts. The tests
+//! need root. A failing test prints the nodes' logs.
 #![allow(unreachable_pub)]
 mod builder;
+mod cluster;
 mod commands;
 mod config;
 pub mod dice;
@@ -19,6 +21,7 @@ pub mod verdict;
 pub mod web;
 
 pub use builder::{SceneBuilder, lan_machine, machine, port};
+pub use cluster::Cluster;
 pub use commands::{run, takeover_bound};
 pub use config::{Config, Link, key_file};
 pub use status::{group_of, node_of};
@@ -76,20 +79,6 @@ pub struct Scene {
     pub begun: Instant,
     served: Mutex<Option<SocketAddr>>,
 }
-
-/// Gives a suite's own type, which has a field `scene`, all the methods of [`Scene`].
-macro_rules! deref_to_scene {
-    ($name:ty) => {
-        impl std::ops::Deref for $name {
-            type Target = $crate::world::Scene;
-
-            fn deref(&self) -> &Self::Target {
-                &self.scene
-            }
-        }
-    };
-}
-pub(crate) use deref_to_scene;
 
 impl Scene {
     /// The nodes `pi` and `laptop` of [`LabPlan::pair`], switched on.

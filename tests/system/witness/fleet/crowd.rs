@@ -1,5 +1,5 @@
 //! Simulated pairs that exchange real frames with `w1` once a second, and floods.
-use super::{Chain, wan_address};
+use super::{Cluster, wan_address};
 use latido_config::{name_hash, tag_of};
 use latido_core::Config;
 use latido_core::id::{GroupId, Incarnation, LinkSet, NodeId};
@@ -46,13 +46,13 @@ pub(super) fn key_file(cluster: &str) -> String {
 }
 
 /// Installs the keys of `count` clusters, and returns their names.
-pub(super) fn install(chain: &Chain, count: usize) -> Vec<String> {
+pub(super) fn install(chain: &Cluster, count: usize) -> Vec<String> {
     let names: Vec<String> = (0..count).map(|number| format!("site-{number}")).collect();
     names.iter().for_each(|name| chain.install(name, &key_file(name)));
     names
 }
 
-fn socket(chain: &Chain, machine: &str) -> UdpSocket {
+fn socket(chain: &Cluster, machine: &str) -> UdpSocket {
     let socket = chain.node(machine).inside(|| UdpSocket::bind("0.0.0.0:0")).unwrap().unwrap();
     socket.connect((wan_address("w1"), 694)).unwrap();
     socket.set_nonblocking(true).unwrap();
@@ -112,7 +112,7 @@ impl Crowd {
     }
 
     /// Starts one pair for each name. Their frames are spread evenly over each second.
-    pub(super) fn start(chain: &Chain, names: &[String]) -> Crowd {
+    pub(super) fn start(chain: &Cluster, names: &[String]) -> Crowd {
         let sockets = [(); 2].map(|()| socket(chain, "crowd"));
         let mut pairs: Vec<CrowdPair> = names.iter().map(|name| CrowdPair::new(name)).collect();
         let mut by_tag = BTreeMap::<u32, Vec<usize>>::new();
@@ -144,7 +144,7 @@ impl Crowd {
     }
 
     /// Sends forged frames of `cluster`, as fast as one thread can, from the real pairs' address.
-    pub(super) fn flood(chain: &Chain, cluster: &str) -> Crowd {
+    pub(super) fn flood(chain: &Cluster, cluster: &str) -> Crowd {
         let (socket, mut frame) = (socket(chain, "router"), CrowdPair::new(cluster).frame(0));
         frame.resize(FRAME_MAX, 0);
         Crowd::repeat(move |tally| {
@@ -159,13 +159,13 @@ impl Crowd {
     }
 
     /// Like `tally`, but first waits for at least `answers` answers.
-    pub(super) fn tally_of(&self, chain: &Chain, answers: usize) -> CrowdTally {
+    pub(super) fn tally_of(&self, chain: &Cluster, answers: usize) -> CrowdTally {
         let is_full = || self.0.lock().unwrap().answer_times.len() >= answers;
         chain.eventually("answers to the crowd", || is_full().then(|| self.tally()))
     }
 
     /// Waits until all `pairs` have the vote.
-    pub(super) fn settle(&self, chain: &Chain, pairs: usize) {
+    pub(super) fn settle(&self, chain: &Cluster, pairs: usize) {
         let has_votes = || self.tally_of(chain, 2 * pairs).without_vote == 0;
         chain.eventually("votes for the crowd", || has_votes().then_some(()));
     }

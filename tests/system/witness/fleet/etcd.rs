@@ -1,5 +1,5 @@
 //! A three-member cluster of Debian's etcd, with TLS.
-use super::{Chain, wan_address};
+use super::{Cluster, wan_address};
 use crate::world::SOON;
 use latido_lab::Exit;
 use serde_json::Value;
@@ -17,7 +17,7 @@ pub(super) enum EtcdAccess {
 }
 
 pub(super) struct Etcd<'a> {
-    chain: &'a Chain,
+    chain: &'a Cluster,
     access: EtcdAccess,
     dir: String,
 }
@@ -27,7 +27,7 @@ fn client_url(member: &str) -> String {
 }
 
 impl Etcd<'_> {
-    pub(super) fn new(chain: &Chain, access: EtcdAccess) -> Etcd<'_> {
+    pub(super) fn new(chain: &Cluster, access: EtcdAccess) -> Etcd<'_> {
         let etcd = Etcd { chain, access, dir: chain.lab.dir().display().to_string() };
         let made = rcgen::generate_simple_self_signed(MEMBERS.map(wan_address)).unwrap();
         fs::write(chain.lab.dir().join("etcd.crt"), made.cert.pem()).unwrap();

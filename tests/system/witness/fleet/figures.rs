@@ -1,11 +1,11 @@
 //! The measurements of `benches/figures fleet`.
-use super::Chain;
+use super::Cluster;
 use super::crowd::{self, Crowd};
 use rustix::thread::{CpuSet, Pid, sched_setaffinity};
 use std::time::{Duration, Instant};
 
 /// The CPU time and the PSS in KiB of the witness and its companions.
-fn usage(chain: &Chain) -> (Duration, u64) {
+fn usage(chain: &Cluster) -> (Duration, u64) {
     let number = |text: &str| text.split_whitespace().next().unwrap().parse::<u64>().unwrap();
     let read = |path| std::fs::read_to_string(path).unwrap();
     let (mut nanos, mut pss) = (0, 0);
@@ -27,7 +27,7 @@ fn pin(thread: Option<Pid>, cores: &[usize]) {
 }
 
 /// Measures 30 s with two scrapes of the metrics, a reload and a takeover.
-fn measure(chain: &Chain, crowd: &Crowd, pairs: usize, flood: Option<Crowd>) {
+fn measure(chain: &Cluster, crowd: &Crowd, pairs: usize, flood: Option<Crowd>) {
     crowd.tally();
     let (begun, (cpu_before, mut peak)) = (Instant::now(), usage(chain));
     let mut takeover = Duration::ZERO;
@@ -63,7 +63,7 @@ fn measure(chain: &Chain, crowd: &Crowd, pairs: usize, flood: Option<Crowd>) {
 #[ignore = "a benchmark: benches/figures fleet"]
 fn figures() {
     for (pairs, flooded) in [(10, false), (1_000, false), (10_000, false), (10_000, true)] {
-        let chain = Chain::new("interval=1s dead=5s");
+        let chain = Cluster::new("interval=1s dead=5s");
         let names = crowd::install(&chain, pairs - super::PAIRS.len());
         chain.start_witness("w1", "[metrics]");
         chain.report_when("w1", "the witness", serde_json::Value::is_object);

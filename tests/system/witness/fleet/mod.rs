@@ -14,9 +14,7 @@ mod monitoring;
 mod seats;
 mod sites;
 
-use crate::world::{
-    Config, Link, SOON, Scene, SceneBuilder, daemon_program, deref_to_scene, machine, port,
-};
+use crate::world::{Config, Link, SOON, SceneBuilder, daemon_program, machine, port};
 use latido_lab::wait;
 use serde_json::Value;
 use std::fs;
@@ -37,17 +35,15 @@ fn wan_address(name: &str) -> String {
     format!("10.99.0.{}", 11 + DATA_CENTRE.iter().position(|known| *known == name).unwrap())
 }
 
-struct Chain {
-    scene: Scene,
-    /// The number of takeovers that the test has caused.
-    takeovers: std::cell::Cell<usize>,
-}
+type Cluster = crate::world::Cluster<Takeovers>;
 
-deref_to_scene!(Chain);
+/// The number of takeovers that the test has caused.
+#[derive(Default)]
+struct Takeovers(std::cell::Cell<usize>);
 
-impl Chain {
+impl Cluster {
     /// The pairs run with this `timing`, and the witnesses have their keys but do not run yet.
-    fn new(timing: &str) -> Chain {
+    fn new(timing: &str) -> Cluster {
         let lan = |last| port("lan", "eth0", [10, 77, 0, last]);
         let wan = |last| port("wan", "eth1", [10, 99, 0, last]);
         let mut nodes = vec![machine("router", vec![lan(254), wan(1)])];
@@ -55,7 +51,7 @@ impl Chain {
         nodes.extend(paired.zip(1..).map(|(name, last)| machine(name, vec![lan(last)])));
         nodes.extend(DATA_CENTRE.iter().zip(11..).map(|(it, last)| machine(it, vec![wan(last)])));
         let scene = SceneBuilder::networks(&["lan", "wan"]).nodes(nodes).build();
-        let chain = Chain { scene, takeovers: 0.into() };
+        let chain = Cluster::of(scene, Takeovers::default());
         chain.sh(
             "router",
             "echo 1 > /proc/sys/net/ipv4/ip_forward && nft 'add table nat; add chain nat out { type \
@@ -183,7 +179,7 @@ impl Chain {
     /// Cuts the power of both owners, and returns how long the takeover at `shop` took. Also checks
     /// that no address has ever moved or been lost otherwise, or had two owners.
     fn take_over(&self) -> Duration {
-        let before = self.takeovers.replace(self.takeovers.get() + 1);
+        let before = self.setup.0.replace(self.setup.0.get() + 1);
         let address = |last| IpAddr::from([10, 77, 0, last]);
         let cuts = PAIRS.map(|(_, nodes, last)| {
             self.held_alone(address(last), nodes[before % 2]);

@@ -1,5 +1,5 @@
 //! The witness's metrics, and the alert rules and the dashboard that use them.
-use super::{Chain, QUICK};
+use super::{Cluster, QUICK};
 use crate::web::metrics::promtool;
 use latido_testing::repository;
 use rustix::process::Signal;
@@ -8,7 +8,7 @@ use std::fs;
 
 #[test]
 fn the_dashboard_shows_real_metrics_through_prometheus() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     chain.install("a \"b\\", &super::crowd::key_file("unused"));
     chain.start_witness("w1", "[metrics]");
     let unreachable = "[etcd]\nseat = 'shops'\nendpoints = ['https://10.99.0.13:2379']";

@@ -1,11 +1,11 @@
 //! Two candidates for one seat in a real etcd. `take_over` also checks that nothing else has moved.
 use super::etcd::{Etcd, EtcdAccess, MEMBERS};
-use super::{Chain, QUICK, WITNESSES};
+use super::{Cluster, QUICK, WITNESSES};
 use rustix::process::Signal;
 use std::time::Instant;
 
 /// Starts the candidates, which both use etcd's leader. Then `w1` votes.
-fn start_candidates(chain: &Chain, etcd: &Etcd<'_>) {
+fn start_candidates(chain: &Cluster, etcd: &Etcd<'_>) {
     let table = etcd.table(etcd.leader());
     for witness in WITNESSES {
         chain.start_witness(witness, &table);
@@ -18,7 +18,7 @@ fn start_candidates(chain: &Chain, etcd: &Etcd<'_>) {
 
 #[test]
 fn a_killed_holder_is_replaced() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::Password);
     start_candidates(&chain, &etcd);
     etcd.set_password("wrong");
@@ -38,7 +38,7 @@ fn a_killed_holder_is_replaced() {
 
 #[test]
 fn an_expired_token_is_renewed_without_a_complaint() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::ExpiringToken);
     chain.start_witness("w1", &etcd.table_of(&[etcd.leader()]));
     chain.voting(&["w1"]);
@@ -49,7 +49,7 @@ fn an_expired_token_is_renewed_without_a_complaint() {
 
 #[test]
 fn a_frozen_holder_is_replaced_and_stays_silent_when_it_wakes() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::Certificate);
     start_candidates(&chain, &etcd);
     let before = chain.report("w1")["received"].as_u64().unwrap();
@@ -69,7 +69,7 @@ fn a_frozen_holder_is_replaced_and_stays_silent_when_it_wakes() {
 
 #[test]
 fn etcd_loses_its_leader_and_then_its_majority() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::Password);
     start_candidates(&chain, &etcd);
     // From here on, w1 depends on its previous password.
@@ -98,7 +98,7 @@ fn etcd_loses_its_leader_and_then_its_majority() {
 
 #[test]
 fn etcd_is_restored_from_snapshots() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::Password);
     etcd.save("free.db");
     start_candidates(&chain, &etcd);
@@ -120,7 +120,7 @@ fn etcd_is_restored_from_snapshots() {
 
 #[test]
 fn a_holder_that_hears_no_site_is_replaced() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::Certificate);
     start_candidates(&chain, &etcd);
     chain.block("w1", "udp dport 694");
@@ -141,7 +141,7 @@ fn a_holder_that_hears_no_site_is_replaced() {
 
 #[test]
 fn a_stopped_holder_hands_its_votes_to_the_next_one() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::Password);
     start_candidates(&chain, &etcd);
     // Both sites depend on the witness's vote from here on.
@@ -171,7 +171,7 @@ fn a_stopped_holder_hands_its_votes_to_the_next_one() {
 
 #[test]
 fn a_holder_whose_answers_are_lost_is_replaced() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::Certificate);
     start_candidates(&chain, &etcd);
     let chain_out = "add table test; add chain test out { type filter hook output priority 0; }";

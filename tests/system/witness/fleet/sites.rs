@@ -1,6 +1,6 @@
 //! One witness with many clusters: reloads, keys and floods.
 use super::crowd::{self, Crowd};
-use super::{Chain, QUICK, site};
+use super::{Cluster, QUICK, site};
 use rustix::process::Signal;
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ fn colliding() -> [String; 2] {
 
 #[test]
 fn reloads_and_bad_files_do_not_disturb_the_other_clusters() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let (mut names, twins) = (crowd::install(&chain, 200), colliding());
     twins.iter().for_each(|name| chain.install(name, &crowd::key_file(name)));
     names.extend(twins.clone());
@@ -68,7 +68,7 @@ fn reloads_and_bad_files_do_not_disturb_the_other_clusters() {
 
 #[test]
 fn a_site_whose_key_is_missing_is_sent_to_the_witness_status() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     chain.start_witness("w1", "");
     chain.voting(&["w1"]);
     std::fs::remove_file(chain.key_path("shop")).unwrap();
@@ -81,7 +81,7 @@ fn a_site_whose_key_is_missing_is_sent_to_the_witness_status() {
 
 #[test]
 fn a_vote_only_key_works_through_nat_and_can_be_rotated() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     chain.start_witness("w1", "");
     chain.voting(&["w1"]);
     assert!(!chain.vote_key().contains(&"64".repeat(8)), "it contains the cluster's key");
@@ -120,7 +120,7 @@ fn a_vote_only_key_works_through_nat_and_can_be_rotated() {
 
 #[test]
 fn a_flood_of_forged_frames_costs_the_other_sites_no_answer() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     let names = crowd::install(&chain, 100);
     chain.start_witness("w1", "");
     let crowd = Crowd::start(&chain, &names);
@@ -143,7 +143,7 @@ fn a_flood_of_forged_frames_costs_the_other_sites_no_answer() {
 
 #[test]
 fn a_clone_a_firewall_and_a_partition_are_reported_and_overcome() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     chain.start_witness("w1", "");
     chain.voting(&["w1"]);
     let states_are = |states: [&str; 2]| {
@@ -170,7 +170,7 @@ fn a_clone_a_firewall_and_a_partition_are_reported_and_overcome() {
 
 #[test]
 fn nodes_explain_a_silent_witness_and_a_cancelled_takeover() {
-    let chain = Chain::new(QUICK);
+    let chain = Cluster::new(QUICK);
     chain.start_witness("w1", "");
     chain.voting(&["w1"]);
     // The owner answers ARP for the floating address, which says nothing about the witness.
