@@ -2,24 +2,16 @@
 use super::{DONE, FAILED, USAGE};
 use latido_platform::terminal::{complain, show};
 use std::process::ExitCode;
+use std::sync::LazyLock;
 
-macro_rules! pages {
-    ($($name:literal)*) => { &[$(($name, include_str!(concat!("../../docs/", $name, ".md")))),*] };
-}
-
-/// Each page's name and text. docs/commands.md is left out, because `--help` has its text.
-const PAGES: &[(&str, &str)] = pages! {
-    "addresses" "adopt" "agents" "automation" "backup" "balance" "balance-recipes" "by-hand"
-    "cables" "channels" "checks" "concepts" "configuration" "connections" "containers" "copies"
-    "data" "ddns" "disks" "dns-dhcp" "drbd" "drills" "explain" "fencing" "fleet" "from-heartbeat"
-    "from-keepalived" "from-ldirectord" "from-mon" "from-pacemaker" "gate" "hardware"
-    "hardware-tests" "health" "history" "hooks" "how-it-works" "images" "keys" "link-test" "links"
-    "mail" "metrics" "mon" "moving" "nfs" "nodes" "notifications" "office" "page" "performance"
-    "pi-hole" "placement" "postgresql" "proof" "protocol" "questions" "raspberry-pi" "recipes"
-    "replace-node" "rules" "samba" "service-files" "services" "setup" "sync" "tracking"
-    "troubleshooting" "tuning" "tutorial" "tutorial.es" "uninstall" "upgrade" "upgrade-notes"
-    "uplink" "vaultwarden" "volumes" "web-uploads" "witness" "witness-board" "witness-by-hand"
-};
+/// Each page's name and text, from packaging/pack-manual.rs.
+static PAGES: LazyLock<Vec<(String, String)>> = LazyLock::new(|| {
+    let packed = include_bytes!(concat!(env!("OUT_DIR"), "/manual.deflate"));
+    let bytes = miniz_oxide::inflate::decompress_to_vec(packed).unwrap_or_default();
+    let text = String::from_utf8_lossy(&bytes);
+    let mut parts = text.split('\0').map(str::to_owned);
+    std::iter::from_fn(|| parts.next().zip(parts.next())).collect()
+});
 
 const AFTER: &str = "\
 The manual is part of the program. Where a message says \"see docs/rules.md\", run
@@ -66,7 +58,7 @@ fn text_of(topic: &str) -> Option<String> {
 
 fn contents() -> String {
     let mut text = String::new();
-    for (name, page) in PAGES {
+    for (name, page) in PAGES.iter() {
         let title = page.lines().next().unwrap_or_default().trim_start_matches("# ");
         text += &format!("  {name:<16} {title}\n");
     }
@@ -105,7 +97,7 @@ mod tests {
         for entry in fs::read_dir(repository("docs")).unwrap().map(Result::unwrap) {
             let file = entry.file_name().into_string().unwrap();
             if file.ends_with(".md") && file != "SUMMARY.md" {
-                assert!(text_of(&file).is_some(), "add {file} to PAGES");
+                assert!(text_of(&file).is_some(), "{file}");
             }
         }
     }
