@@ -60,13 +60,8 @@ pub struct CheckArgs {
     pub json: bool,
 }
 
-/// Runs the command. Exits with 1 if there are errors, and 0 otherwise.
-pub fn run(args: CheckArgs) -> ExitCode {
-    run_with(args, latido_node::run_dir::DEFAULT_DIR.as_ref())
-}
-
-/// Like [`run`], for the daemon with this runtime directory.
-pub(super) fn run_with(args: CheckArgs, runtime_dir: &Path) -> ExitCode {
+/// Runs the command. The daemon, if one runs, has this runtime directory.
+pub(super) fn run(args: CheckArgs, runtime_dir: &Path) -> ExitCode {
     if let Some(path) = &args.mon {
         return super::mon::check(path, args.json);
     }

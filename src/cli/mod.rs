@@ -319,7 +319,7 @@ fn dispatch(command: CliCommand) -> ExitCode {
         }
         #[cfg(feature = "web")]
         CliCommand::Web => ExitCode::from(latido_web::run()),
-        CliCommand::Check { args, daemon } => check::run_with(args, &daemon.runtime_dir),
+        CliCommand::Check { args, daemon } => check::run(args, &daemon.runtime_dir),
         CliCommand::Status(args) => status::run(&args),
         CliCommand::Events(args) => history::events::run(&args),
         CliCommand::Report(args) => history::report::run(&args),

@@ -3,7 +3,6 @@ use super::report::{GroupReport, Report};
 pub use crate::report::RivalReport;
 use latido_core::io::NodeState;
 use latido_messages::{Message, msg};
-use serde::{Deserialize, Serialize};
 
 /// A problem for each machine that uses an address of a group that runs on this node.
 pub fn problems(report: &Report) -> Vec<Message> {

@@ -2,7 +2,6 @@
 //! report.
 use super::states::{StateWord, words};
 use latido_config::{FileSync, Uplink};
-use latido_messages::MessageTable;
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;

@@ -5,7 +5,6 @@ pub use crate::report::DifferenceReport;
 use latido_config::{Cost, group_setting, reported_resources};
 use latido_core::Rule;
 use latido_messages::{Message, msg};
-use serde::{Deserialize, Serialize};
 
 /// The problems caused by differences in the configuration of `node`.
 pub fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {

@@ -1,14 +1,11 @@
 //! The copies of a group's files in a report, and the problems that follow from them.
 use super::companions::SyncRole;
 use super::report::{GroupReport, Report};
-use super::states::StateWord;
 pub use crate::report::CopyReport;
 use latido_config::FileSync;
-use latido_core::generation::Relation;
 use latido_core::io::Phase;
 use latido_core::replica::Integrity;
 use latido_messages::{Message, msg};
-use serde::{Deserialize, Serialize};
 
 impl GroupReport {
     /// Returns the copy of the group's files on `node`.

@@ -4,10 +4,8 @@
 //! connection should be made again.
 pub use crate::report::PeerPath;
 use crate::report::Report;
-use crate::states::StateWord;
 use latido_core::io::LinkState;
 use latido_platform::{host_names, thread};
-use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind};
 use std::net::TcpStream;
 use std::sync::Arc;

@@ -3,9 +3,8 @@ use super::report::{NodeReport, Report};
 use super::states::{Mismatch, PowerState, SelfTest, StateWord};
 pub use crate::report::{DeviceReport, FenceReport, LastReport};
 use latido_core::Rule;
-use latido_core::io::{self, Proof};
+use latido_core::io::{self};
 use latido_messages::{Message, msg};
-use serde::{Deserialize, Serialize};
 
 impl FenceReport {
     /// Whether any of the node's fence devices passed its latest self-test.

@@ -7,7 +7,6 @@ use crate::span_message;
 use latido_core::Rule;
 use latido_core::time::Duration;
 use latido_messages::{Message, ids, msg};
-use serde::{Deserialize, Serialize};
 use std::fmt;
 
 impl HeldBack {

@@ -1,6 +1,5 @@
 //! The health of a group in a report. The core computes it, and every view shows the same value.
 use super::report::{GroupReport, Report};
-use super::states::StateWord;
 use super::{Names, span_message};
 pub use crate::report::HealthReport;
 use latido_core::health::HealthReason;
@@ -8,7 +7,6 @@ pub use latido_core::health::HealthState;
 use latido_core::id::{GroupId, NodeId};
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
-use serde::{Deserialize, Serialize};
 
 impl HealthReport {
     /// Whether the report omits the state.

@@ -15,11 +15,6 @@ pub struct LinesReport {
 }
 
 impl LinesReport {
-    /// A one-line summary in English.
-    pub fn line(&self, link: &str) -> String {
-        self.message(link).into()
-    }
-
     /// A one-line summary as a translatable message.
     pub fn message(&self, link: &str) -> Message {
         let list = |names: &[String]| (!names.is_empty()).then(|| names.join(", "));

@@ -1,6 +1,6 @@
 //! The names of nodes, links and groups, indexed by the core's numeric ids.
 use latido_config::{GroupConfig, NodeConfig};
-use latido_core::id::{GroupId, LinkId, NodeId, Term};
+use latido_core::id::{GroupId, LinkId, NodeId};
 use latido_messages::{Message, msg};
 
 /// The names for the core's numeric ids.
@@ -44,11 +44,6 @@ impl Names {
         self.nodes.get(node.index()).or_else(witness).map_or("an unknown node", String::as_str)
     }
 
-    /// A voter's kind and name, such as `node pi` or `witness pico`.
-    pub fn voter(&self, node: NodeId) -> String {
-        self.voter_message(node).into()
-    }
-
     /// Like [`Self::voter`], as a translatable message.
     pub fn voter_message(&self, node: NodeId) -> Message {
         msg!(voter_name, witness = self.is_witness(node), name = self.node(node))
@@ -67,10 +62,5 @@ impl Names {
     /// A group's name.
     pub fn group(&self, group: GroupId) -> &str {
         self.groups.get(group.index()).map_or("an unknown group", String::as_str)
-    }
-
-    /// Formats a term, such as `term 3/pi`.
-    pub fn term(&self, term: Term) -> String {
-        format!("term {}/{}", term.count, self.node(term.node))
     }
 }

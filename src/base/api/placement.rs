@@ -4,7 +4,6 @@ pub use crate::report::NodeRank;
 use latido_core::handicap::{Handicap, Handicaps};
 use latido_core::ranking::WhyNot;
 use latido_messages::{Message, msg};
-use serde::{Deserialize, Serialize};
 
 impl NodeRank {
     /// Its heaviest handicap among these.

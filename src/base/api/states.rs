@@ -319,7 +319,7 @@ words!(Relation {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Quality, SyncRole, UplinkState, balance::RealServerState, watched::ServiceHealth};
+    use crate::{Quality, SyncRole, UplinkState, watched::ServiceHealth};
 
     #[test]
     fn a_state_is_one_word_and_a_strange_one_is_kept() {

@@ -2,7 +2,6 @@
 use crate::report::GroupReport;
 pub use crate::report::{NodeTrial, PortsReport, TrialDoubt};
 use latido_messages::{Message, msg};
-use serde::{Deserialize, Serialize};
 
 impl NodeTrial {
     /// How far the node is from being known to take over, and the word for that in messages.

@@ -2,7 +2,6 @@
 use crate::report::Report;
 pub use crate::report::{VolumeReport, VolumeState};
 use latido_messages::{Message, msg};
-use serde::{Deserialize, Serialize};
 
 impl VolumeReport {
     /// A volume in an unknown state.

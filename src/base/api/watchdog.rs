@@ -1,12 +1,11 @@
 //! The watchdog section of `status`, and the watchdog test.
 use super::report::Report;
-use super::states::{StateWord, WatchdogKind};
+use super::states::WatchdogKind;
 pub use crate::report::WatchdogReport;
 use crate::span_message;
 use latido_core::time::Duration;
 use latido_messages::{Message, MessageTable, msg};
 use latido_platform::watchdog::{Applies, WatchdogStatus};
-use serde::{Deserialize, Serialize};
 
 impl WatchdogReport {
     /// Creates a report from the watchdog's current status.
@@ -68,14 +67,6 @@ impl WatchdogReport {
             }
             WatchdogKind::None => return None,
         })
-    }
-
-    /// A label and a summary each for the watchdog and the service manager, if present.
-    pub fn lines(&self) -> impl Iterator<Item = (&'static str, String)> {
-        let watchdog = self.line().map(|line| ("watchdog: ", line));
-        watchdog
-            .into_iter()
-            .chain(self.service_line().map(|line| ("service manager: ", line.into())))
     }
 
     /// The labelled summaries as messages; `messages` is the report's table.

@@ -35,11 +35,6 @@ pub struct HealthSample {
 pub struct Unfit(Arc<Mutex<Vec<Message>>>);
 
 impl Unfit {
-    /// The reasons; empty if the machine is healthy.
-    pub fn list(&self) -> Vec<String> {
-        self.reasons().into_iter().map(String::from).collect()
-    }
-
     /// Like [`Self::list`], as translatable messages.
     pub fn reasons(&self) -> Vec<Message> {
         self.0.lock().map(|list| list.clone()).unwrap_or_default()

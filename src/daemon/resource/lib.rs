@@ -78,8 +78,8 @@ pub use own_address::{ExpectedAddress, ExpectedAddresses};
 pub use pacemaker::{CrmView, answer};
 pub use partial_change::{GroupChange, GroupChanger};
 pub use preflight::{
-    find_own_address, has_addresses_of, missing, own_address, own_address_among, processes_of,
-    refuse_own, started_at_boot,
+    find_own_address, has_addresses_of, own_address, own_address_among, processes_of, refuse_own,
+    started_at_boot,
 };
 pub use prerequisites::prepare_units;
 pub use promotable::Roles;

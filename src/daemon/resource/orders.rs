@@ -63,29 +63,9 @@ impl Orders {
         self.give(group, ResourceOrder::Restart(resource));
     }
 
-    /// Clears a resource's failure count.
-    pub fn clear(&self, group: GroupId, resource: usize) {
-        self.give(group, ResourceOrder::Clear(Some(resource)));
-    }
-
     /// Clears the failure counts of all resources of a group.
     pub fn clear_group(&self, group: GroupId) {
         self.give(group, ResourceOrder::Clear(None));
-    }
-
-    /// Reports that a check has reached its failure threshold, with the reason, or has recovered.
-    /// `run` identifies the run that was checked
-    /// ([`ResourceStatus::run`](super::ResourceStatus::run)).
-    pub fn checked(
-        &self,
-        group: GroupId,
-        (resource, run): (usize, u64),
-        check: usize,
-        failed: Option<String>,
-    ) {
-        let failed =
-            failed.map(|why| CheckAnswer::Failed(why.into(), latido_platform::clock::now()));
-        self.answered(group, (resource, run), check, failed.unwrap_or(CheckAnswer::Good));
     }
 
     /// Reports any result of a check.

@@ -1,10 +1,8 @@
 //! Checks of a configuration against this machine before any resource is started: which scripts are
 //! missing, and which addresses are the machine's own.
 use super::address::{OwnAddress, among, machines};
-use super::readiness::obstacles;
 use super::script::ScriptKind;
 use latido_config::{GroupConfig, NodeConfig, Resource, ResourceSpec, name_hash, subject};
-use latido_driver::Inspection;
 use latido_platform::netlink::NetlinkSocket;
 use std::path::Path;
 
@@ -61,18 +59,6 @@ pub fn has_addresses_of(group: &GroupConfig) -> Result<bool, String> {
     let all = NetlinkSocket::open().and_then(|mut socket| Ok(socket.addresses()?));
     let all = all.map_err(|error| error.to_string())?;
     Ok(group.resources.iter().filter_map(Resource::address).any(|it| !among(&all, it).is_empty()))
-}
-
-/// One message for each problem that prevents a group from starting here.
-pub fn missing(config: &NodeConfig) -> Vec<String> {
-    let mut missing = Vec::new();
-    for group in &config.groups {
-        for how in [Inspection::Files, Inspection::Programs] {
-            let found = obstacles(group, &config.groups, how).into_iter();
-            missing.extend(found.map(|one| format!("group {}: {}", group.name, one.why)));
-        }
-    }
-    missing
 }
 
 /// The name of a resource's process family, and its systemd unit. `None` if it has no processes.

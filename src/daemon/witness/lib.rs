@@ -50,15 +50,6 @@ const STACK: usize = 512 << 10;
 pub type WitnessLoader =
     Box<dyn Fn() -> (Result<WitnessConfig, String>, Vec<Diagnostic>) + Send + Sync>;
 
-/// Like [`serve`], but with a fixed configuration and without a control socket.
-///
-/// # Errors
-/// The witness cannot start.
-pub fn run(config: &WitnessConfig, debug: u8) -> Result<u8, String> {
-    let fixed = config.clone();
-    serve(config.clone(), Box::new(move || (Ok(fixed.clone()), Vec::new())), None, debug)
-}
-
 /// Runs until SIGTERM or SIGINT, and calls `load` for each reload. Returns the exit code.
 ///
 /// # Errors

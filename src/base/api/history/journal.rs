@@ -62,20 +62,7 @@ struct JournalState {
 }
 
 impl Journal {
-    /// Opens the history in the directory `place`. `on_error` is called with the reason when
-    /// writing starts to fail, and with `None` when it recovers.
-    ///
-    /// # Errors
-    /// A thread or descriptor cannot be created.
-    pub fn start(
-        place: &Path,
-        node: &str,
-        on_error: impl Fn(Option<&str>) + Send + 'static,
-    ) -> io::Result<Journal> {
-        Journal::open(place, node, move |problem| on_error(problem.map(Message::as_str)))
-    }
-
-    /// Like [`Self::start`], with the reason as a translatable message.
+    /// Starts the thread that writes. `on_error` gets the reason of a failure, then `None`.
     pub fn open(
         place: &Path,
         node: &str,
@@ -412,8 +399,8 @@ mod tests {
     #[test]
     fn a_write_error_is_reported_and_followers_still_get_events() {
         let (sender, errors) = std::sync::mpsc::channel();
-        let on_error = move |why: Option<&str>| sender.send(why.map(str::to_owned)).expect("heard");
-        let journal = Journal::start(Path::new("/dev/null/x"), "pi", on_error).expect("starts");
+        let on_error = move |why: Option<&Message>| sender.send(why.cloned()).expect("heard");
+        let journal = Journal::open(Path::new("/dev/null/x"), "pi", on_error).expect("starts");
         let number = journal.add(Record { group: Some("web".into()), ..Record::default() });
         let why = errors.recv_timeout(Duration::from_secs(20)).expect("told").expect("why");
         assert!(why.contains("/dev/null/x") && why.contains("--state-dir"), "{why}");

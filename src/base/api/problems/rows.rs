@@ -3,7 +3,6 @@ use super::{ProblemEvidence, ProblemKind, ProblemSeverity, derive, full_sentence
 use crate::report::{NodeReport, Report};
 pub use crate::report::{ProblemRow, ProblemState};
 use latido_messages::{Message, MessageTable};
-use serde::{Deserialize, Serialize};
 
 /// Seconds after the engine's start in which the peers have not said everything yet.
 const PEERS_KNOWN_AFTER: u64 = 60;

@@ -162,13 +162,8 @@ impl Conditions {
         !needs.iter().any(|name| table.conditions.get(name).is_some_and(|entry| entry.bad))
     }
 
-    /// Every condition that is set or needed. `needs` lists each group with its conditions.
-    pub fn report(&self, needs: &[(String, Vec<String>)], now: Instant) -> Vec<ConditionReport> {
-        self.report_with(needs, now, &mut MessageTable::default())
-    }
-
-    /// Like `report`, but also adds the reasons to `messages`.
-    pub fn report_with(
+    /// All conditions that are set or that a group `needs`. Adds their reasons to `messages`.
+    pub fn report(
         &self,
         needs: &[(String, Vec<String>)],
         now: Instant,
@@ -222,24 +217,6 @@ impl Conditions {
         self.lock().next_expiry()
     }
 
-    /// Waits until the change counter differs from `seen` or an entry expires. Returns the counter.
-    pub fn wait(&self, seen: u64) -> u64 {
-        let mut table = self.lock();
-        while table.changes == seen {
-            let Some(left) = table.next_expiry() else {
-                table = self.0.1.wait(table).unwrap_or_else(PoisonError::into_inner);
-                continue;
-            };
-            let waited = self.0.1.wait_timeout(table, left);
-            let (back, over) = waited.unwrap_or_else(PoisonError::into_inner);
-            table = back;
-            if over.timed_out() {
-                break;
-            }
-        }
-        table.changes
-    }
-
     /// Serialises the table for the next engine.
     pub fn save(&self) -> Vec<u8> {
         serde_json::to_vec(&*self.lock()).unwrap_or_default()
@@ -278,7 +255,7 @@ mod tests {
             .expect("told");
         assert!(!conditions.suit(&needs) && conditions.suit(&[]));
         let needs = [("web".to_owned(), needs.to_vec())];
-        let report_at = |at| conditions.report(&needs, at).remove(0);
+        let report_at = |at| conditions.report(&needs, at, &mut Default::default()).remove(0);
         let report = report_at(clock::now());
         assert!(report.state == Quality::Bad && report.why == "no answer from 1.1.1.1");
         assert_eq!(report.needed_by, ["web"]);
@@ -313,7 +290,7 @@ mod tests {
         before.set("new", true, &why, None).expect("a valid name");
         after.recall(&before.save());
         let mut messages = MessageTable::default();
-        let all = after.report_with(&[], clock::now(), &mut messages);
+        let all = after.report(&[], clock::now(), &mut messages);
         let reasons: Vec<Message> = all.iter().map(|one| messages.get(&one.why)).collect();
         assert_eq!(reasons, [why, "down".into()]);
     }

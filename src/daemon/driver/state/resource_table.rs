@@ -221,12 +221,6 @@ impl ResourceTable {
         self.change(place, |known| (known.last, known.restarts) = (None, 0));
     }
 
-    /// Records a check's result.
-    pub fn checked(&self, group: usize, resource: usize, check: usize, said: (String, bool)) {
-        let news = CheckStatus { message: said.0.into(), ..CheckStatus::default() };
-        self.note_check((group, resource), check, news, said.1);
-    }
-
     /// Records a check's result with its new response times.
     pub fn note_check(&self, place: (usize, usize), check: usize, mut news: CheckStatus, ok: bool) {
         self.change(place, |known| {

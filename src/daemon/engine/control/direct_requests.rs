@@ -239,7 +239,7 @@ pub(super) fn conditions(
     facts: &Facts,
     messages: &mut latido_messages::MessageTable,
 ) -> Vec<ConditionReport> {
-    let mut all = facts.conditions.report_with(&facts.needs, clock::now(), messages);
+    let mut all = facts.conditions.report(&facts.needs, clock::now(), messages);
     // Omit `health`, which is already reported as `unfit`.
     all.retain(|condition| condition.name != "health");
     all.retain(|it| it.name != crate::sensors::own_network::CONDITION || it.state == Quality::Bad);

@@ -26,16 +26,6 @@ use latido_node::logging::PastEvent;
 /// The number of events in a report.
 const EVENTS: usize = 20;
 
-/// Builds the status report from a snapshot, the facts and the last events.
-pub fn report(
-    snapshot: &Snapshot,
-    facts: &Facts,
-    events: Vec<PastEvent>,
-    log_problem: Option<String>,
-) -> Report {
-    build(snapshot, facts, events, log_problem.map(Message::from))
-}
-
 /// Like `report`, with the log file error as a translatable message.
 pub(super) fn build(
     snapshot: &Snapshot,

@@ -375,7 +375,7 @@ impl Startup<'_> {
         let node = config.nodes.get(me).map_or("", String::as_str);
         let notes = options.state_dir.join(format!("peer-{}-{node}", config.cluster));
         let referee = sender.clone();
-        let guards = Guards::start_noting(config, Some(notes), move |one| _ = sender.put(one));
+        let guards = Guards::start(config, Some(notes), move |one| _ = sender.put(one));
         let guards = guards.map_err(describe)?;
         let board = guards.board();
         // Always yield to the old daemon, which never gives way. The core ignores such conflicts

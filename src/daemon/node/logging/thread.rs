@@ -118,12 +118,7 @@ impl Logger {
         self.send(LogRecord::new(level, text.into().into()));
     }
 
-    /// Logs a line and adds it to the event history. `cause` is a keyword for its cause.
-    pub fn explain(&self, level: Level, text: impl Into<String>, cause: &'static str) {
-        self.explain_silence(level, text.into().into(), None, cause);
-    }
-
-    /// Like `explain`, with a translatable message and the silent node, if known.
+    /// Logs the diagnosis of a silence, with the silent node if that is known.
     pub fn explain_silence(
         &self,
         level: Level,
@@ -151,12 +146,7 @@ impl Logger {
         *self.shared.names.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(names);
     }
 
-    /// The current log file error, if any.
-    pub fn problem(&self) -> Option<String> {
-        self.file_problem().map(String::from)
-    }
-
-    /// The current log file error, as a translatable message.
+    /// The current log file error.
     pub fn file_problem(&self) -> Option<Message> {
         self.shared.problem.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -640,6 +630,6 @@ mod tests {
         let past: Vec<String> =
             log_handle.history().last(9).into_iter().map(|past| past.text).collect();
         assert_eq!(past, [failure]);
-        assert_eq!(log_handle.problem(), None);
+        assert_eq!(log_handle.file_problem(), None);
     }
 }

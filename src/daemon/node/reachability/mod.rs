@@ -153,23 +153,11 @@ impl Guards {
         })
     }
 
-    /// Starts the configured probes in the caller's network namespace. `notify` runs on the probe
-    /// threads, never on the thread that calls [`Guards::ask`].
+    /// Starts the guards. They save the peer's addresses in the file `notes`, for the next boot.
     ///
     /// # Errors
-    /// Sockets (which need CAP_NET_RAW), descriptors or threads cannot be created.
+    /// A socket or a thread cannot be created.
     pub fn start(
-        config: &NodeConfig,
-        notify: impl Fn(GuardFinding) + Send + Clone + 'static,
-    ) -> io::Result<Guards> {
-        Guards::start_noting(config, None, notify)
-    }
-
-    /// Like `start`, but also saves the peer's addresses in a file for the next boot.
-    ///
-    /// # Errors
-    /// As [`Guards::start`].
-    pub fn start_noting(
         config: &NodeConfig,
         notes: Option<PathBuf>,
         notify: impl Fn(GuardFinding) + Send + Clone + 'static,

@@ -71,11 +71,6 @@ impl ReferenceStatus {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Problems found on the LAN, each with its fix.
-    pub fn warnings(&self) -> Vec<String> {
-        self.problems().into_iter().map(String::from).collect()
-    }
-
     /// The problems found on the LAN, as translatable messages.
     pub fn problems(&self) -> Vec<Message> {
         self.peer_addresses.warnings()
