@@ -44,7 +44,7 @@ impl Names {
         self.nodes.get(node.index()).or_else(witness).map_or("an unknown node", String::as_str)
     }
 
-    /// Like [`Self::voter`], as a translatable message.
+    /// The name of a node, or of a witness with its title.
     pub fn voter_message(&self, node: NodeId) -> Message {
         msg!(voter_name, witness = self.is_witness(node), name = self.node(node))
     }

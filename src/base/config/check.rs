@@ -617,11 +617,3 @@ pub(super) fn default_timeout(kind: &ResourceSpec, replaces: Option<&str>) -> Du
     let is_quick = replaces.is_none() && kind.facts().footprint == crate::Footprint::Network;
     if is_quick { ADDRESS_TIMEOUT } else { SERVICE_TIMEOUT }
 }
-
-/// Formats an address with its prefix length, if any: `192.168.0.20/24`.
-pub(super) fn format_prefixed(address: IpAddr, prefix: Option<u8>) -> String {
-    match prefix {
-        Some(bits) => format!("{address}/{bits}"),
-        None => address.to_string(),
-    }
-}

@@ -126,7 +126,8 @@ pub fn shown_identity(resource: &Resource) -> String {
 }
 
 fn without_secrets(resources: &str) -> String {
-    Vec::from_iter(resources.split(THEN).map(|it| Redacted::identity(it).to_string())).join(THEN)
+    let shown = |it| Redacted::identity(it, crate::kinds::is_public).to_string();
+    Vec::from_iter(resources.split(THEN).map(shown)).join(THEN)
 }
 
 /// A resource's identity on all nodes, which may contain secrets. Different releases compare hashes

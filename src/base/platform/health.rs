@@ -35,7 +35,7 @@ pub struct HealthSample {
 pub struct Unfit(Arc<Mutex<Vec<Message>>>);
 
 impl Unfit {
-    /// Like [`Self::list`], as translatable messages.
+    /// What is wrong.
     pub fn reasons(&self) -> Vec<Message> {
         self.0.lock().map(|list| list.clone()).unwrap_or_default()
     }

@@ -1,8 +1,8 @@
 //! HTTP checks: one blocking HTTP/1.1 client over TCP, TLS or a pipe from `curl`.
 //!
-//! The web companion uses hyper instead. Checks cannot: hyper rejects malformed responses that a
-//! working service may send, and a failed check restarts the service. The small build also has
-//! neither hyper nor an asynchronous runtime.
+//! The web companion uses hyper instead. Checks cannot: hyper and ureq reject malformed responses
+//! that a working service may send, such as a folded header, and a failed check restarts the
+//! service. The small build also has neither hyper nor an asynchronous runtime.
 use crate::certificate::ServerCertificate;
 use crate::connect::{self, TimedStream};
 use crate::curl;

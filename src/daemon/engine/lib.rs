@@ -22,7 +22,6 @@ pub mod supervisor;
 pub use children::child_roles::run_child_role;
 pub use children::programs::RUNTIME_DIR;
 pub use children::uplinks::remove_left as remove_left_ways;
-pub use latido_config::core_config;
 pub use protection::watchdog::MANAGER_REBOOTS;
 pub use startup::run::run;
 pub use state::options::{EXIT_AGAIN, EngineOptions};

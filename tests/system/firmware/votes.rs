@@ -22,11 +22,14 @@ fn a_power_cut_of_the_owner_causes_a_takeover() {
     site.settled(GROUP, "pi");
     let status = site.status("pi");
     let board = site.health(&status).expect("a board");
-    assert_eq!(board["firmware"], "0.4.0");
+    assert_eq!(board["firmware"], env!("CARGO_PKG_VERSION"));
     assert_eq!(board["cause"], "it was told to");
     assert_eq!(board["starts"], 2);
     let (code, said) = site.latido("pi", &["status"]);
-    assert!(code == 0 && said.contains("firmware 0.4.0, up"), "{said}");
+    assert!(
+        code == 0 && said.contains(concat!("firmware ", env!("CARGO_PKG_VERSION"), ", up")),
+        "{said}"
+    );
 }
 
 #[test]

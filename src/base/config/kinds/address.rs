@@ -1,6 +1,5 @@
 //! The resource `{ address = "192.168.0.20/24" }`.
 use super::{Footprint, GroupDraft, KindEntry, KindFacts, ResourceSpec};
-use crate::check::format_prefixed;
 use crate::diagnostic::Diagnostics;
 use crate::latido::announcing::RawAnnouncing;
 use crate::latido::table::TomlTable;
@@ -187,4 +186,12 @@ fn virtual_mac(
         report.error(table.at("virtual_mac"), message, "for example \"00:00:5e:00:01:33\"");
     }
     mac
+}
+
+/// Formats an address with its prefix length, if any: `192.168.0.20/24`.
+fn format_prefixed(address: IpAddr, prefix: Option<u8>) -> String {
+    match prefix {
+        Some(bits) => format!("{address}/{bits}"),
+        None => address.to_string(),
+    }
 }

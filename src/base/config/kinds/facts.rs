@@ -72,7 +72,8 @@ pub struct KindFacts<'a> {
 }
 
 impl KindFacts<'_> {
-    /// The facts of `{ KEY = "VALUE" }`, whose texts are all `KEY VALUE`.
+    /// The facts of `{ KEY = "VALUE" }`, whose texts are all `KEY VALUE`. A kind with more keys
+    /// replaces at least `toml` and `digest`, as in `mount.rs`.
     pub(super) fn of(kind: &KindEntry, value: impl ToString, footprint: Footprint) -> Self {
         let (key, value) = (kind.key, value.to_string());
         let text = format!("{key} {value}");

@@ -85,6 +85,11 @@ pub(crate) const KINDS: &[KindEntry] = &[
     ocf::KIND,
 ];
 
+/// See [`KindEntry::is_public`]. False for a kind that only a later release knows.
+pub(crate) fn is_public(key: &str) -> bool {
+    KINDS.iter().any(|kind| kind.key == key && kind.is_public)
+}
+
 impl ResourceSpec {
     /// What its kind says about it.
     pub fn facts(&self) -> KindFacts<'_> {

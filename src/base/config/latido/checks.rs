@@ -230,7 +230,8 @@ fn check_kind(
             CheckKind::Exec { command, user: text("user", report) }
         }
         service => {
-            let protocol = Protocol::ALL.into_iter().find(|known| known.word() == service)?;
+            let protocol = Protocol::ALL.into_iter().find(|known| known.word() == service);
+            let protocol = protocol.expect("each of KINDS has an arm above");
             let written = table.string(protocol.word(), report)?;
             let (host, port) = place(&written, protocol.port(), subject, report)?;
             CheckKind::Service { protocol, host, port }

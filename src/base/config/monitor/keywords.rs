@@ -3,6 +3,7 @@ use super::pattern::needs_perl;
 use super::{MONITORS_MAX, Moment, MonSettings, depend, period};
 use crate::check::{CONDITION_NAME, is_condition};
 use crate::diagnostic::{At, Diagnostics};
+use crate::secrets::command_words as words;
 use std::ops::RangeInclusive;
 
 /// The type of a value.
@@ -306,25 +307,6 @@ pub(super) fn alert_after(text: &str) -> Option<AlertAfter> {
         Some((failures, time)) => Some(AlertAfter::Within(count(failures)?, seconds(time.trim())?)),
         None => count(text).map(AlertAfter::Failures).or(seconds(text).map(AlertAfter::Time)),
     }
-}
-
-/// Splits a command line like Perl's Text::ParseWords, without a shell; `None` if a quote is
-/// unclosed.
-pub fn words(line: &str) -> Option<Vec<String>> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
-    let mut letters = line.chars();
-    while let Some(c) = letters.next() {
-        match (c, quote) {
-            ('\\', Some('\'')) => word.get_or_insert_default().extend([c, letters.next()?]),
-            ('\\', _) => word.get_or_insert_default().push(letters.next()?),
-            ('"' | '\'', None) => (quote, _) = (Some(c), word.get_or_insert_default()),
-            (_, Some(open)) if c == open => quote = None,
-            (_, None) if c.is_whitespace() => words.extend(word.take()),
-            _ => word.get_or_insert_default().push(c),
-        }
-    }
-    words.extend(word);
-    quote.is_none().then_some(words)
 }
 
 #[cfg(test)]

@@ -15,10 +15,11 @@ mod period;
 mod programs;
 mod write;
 
+pub use crate::secrets::command_words as words;
 pub use auth_cf::{Auth, FREE_COMMANDS};
 pub use builtin::{Builtin, BuiltinCall, Dns, MonitorKind};
 pub use depend::{depends_on, holds};
-pub use keywords::{AlertAfter, Sameness, words};
+pub use keywords::{AlertAfter, Sameness};
 pub(super) use mon_cf::is_variable;
 pub use mon_cf::{complete_plan, read_mon_cf};
 pub use period::{Moment, is_in_period};

@@ -1,5 +1,5 @@
 //! Resolution of monitors and alerts to programs or built-ins, and validation of the whole plan.
-use super::keywords::words;
+use super::words;
 use super::{AlertAfter, Builtin, BuiltinCall, MonPlan, On, Service, depends_on};
 use std::path::{Path, PathBuf};
 

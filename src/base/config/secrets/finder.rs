@@ -1,10 +1,10 @@
 //! The search for the parts of settings that look like secrets.
+use super::command_words as words;
 use super::words::{
     assignment, follows_secret_option, is_gap, is_place, is_plain, login, names_place,
     names_secret, pieces,
 };
 use crate::UrlParts;
-use crate::monitor::words;
 use latido_messages::Secrets;
 
 /// The shortest word, in bytes, that is taken for a secret only because of its looks.

@@ -12,6 +12,7 @@ mod words;
 pub use file::FileSecrets;
 pub use finder::SecretFinder;
 pub use redacted::Redacted;
+pub use words::command_words;
 
 use super::monitor::Service;
 use super::{Check, CheckKind, NodeConfig, NotifyMethod, Webhook};

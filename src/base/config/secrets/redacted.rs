@@ -97,13 +97,12 @@ impl Redacted {
     /// A resource's [identity](crate::identity), which may come from a peer. What is left out is
     /// replaced by a fingerprint, so that different resources still look different. Fingerprints
     /// have a random key, and are comparable only within a process.
-    pub fn identity(identity: &str) -> Redacted {
+    pub(crate) fn identity(identity: &str, is_public: fn(&str) -> bool) -> Redacted {
         static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
         let (kind, rest) = identity.split_once(' ').unwrap_or((identity, ""));
         let words = Vec::from_iter(rest.split(' '));
-        let is_public = crate::kinds::KINDS.iter().any(|it| it.key == kind && it.is_public);
         let shown = match kind {
-            _ if is_public || is_place(identity) || identity.is_empty() => {
+            _ if is_public(kind) || is_place(identity) || identity.is_empty() => {
                 return Redacted(identity.to_owned());
             }
             "script" => script_words(&words),
@@ -225,12 +224,12 @@ mod tests {
     #[test]
     fn identities_that_differ_in_a_secret_look_different() {
         for same in ["10.0.0.1", "service nginx", "run /bin/sleep 60", "ocf a:b user=postgres"] {
-            assert_eq!(Redacted::identity(same).0, same);
+            assert_eq!(Redacted::identity(same, crate::kinds::is_public).0, same);
         }
         let [one, two] = ["my pass", "my word"].map(|it| format!("ocf a:b password={it}"));
-        let shown = Redacted::identity(&one);
+        let shown = Redacted::identity(&one, crate::kinds::is_public);
         assert!(shown.0.starts_with("ocf a:b password=***#"), "{shown}");
-        assert_eq!(shown, Redacted::identity(&one));
-        assert_ne!(shown, Redacted::identity(&two));
+        assert_eq!(shown, Redacted::identity(&one, crate::kinds::is_public));
+        assert_ne!(shown, Redacted::identity(&two, crate::kinds::is_public));
     }
 }

@@ -102,3 +102,22 @@ pub(super) fn login(url: &str) -> Option<&str> {
         _ => parts.login,
     }
 }
+
+/// Splits a command line like Perl's Text::ParseWords, without a shell; `None` if a quote is
+/// unclosed.
+pub fn command_words(line: &str) -> Option<Vec<String>> {
+    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut letters = line.chars();
+    while let Some(c) = letters.next() {
+        match (c, quote) {
+            ('\\', Some('\'')) => word.get_or_insert_default().extend([c, letters.next()?]),
+            ('\\', _) => word.get_or_insert_default().push(letters.next()?),
+            ('"' | '\'', None) => (quote, _) = (Some(c), word.get_or_insert_default()),
+            (_, Some(open)) if c == open => quote = None,
+            (_, None) if c.is_whitespace() => words.extend(word.take()),
+            _ => word.get_or_insert_default().push(c),
+        }
+    }
+    words.extend(word);
+    quote.is_none().then_some(words)
+}

@@ -22,14 +22,6 @@ mod resources;
 mod server;
 mod watchdog;
 
-pub use crate::reload::Reloaded;
-pub use crate::state::companion_reports::CompanionReports;
-pub use crate::state::config_differences::OtherFiles;
-pub use crate::state::duplicate_cluster::CopySender;
-pub use crate::state::engine_channel::{EnginePort, Snapshot};
-pub use crate::state::link_problems::{LinkProblem, LinkProblems};
-pub use crate::state::paths::KnownPaths;
-pub use crate::state::{facts, own_links, safety};
+pub use crate::state::safety;
 pub use hooks::ServerHooks;
-pub use latido_driver::state::{Conditions, Defects, Observations};
 pub use server::Server;

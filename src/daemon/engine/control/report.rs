@@ -26,7 +26,7 @@ use latido_node::logging::PastEvent;
 /// The number of events in a report.
 const EVENTS: usize = 20;
 
-/// Like `report`, with the log file error as a translatable message.
+/// The report of `latido status`.
 pub(super) fn build(
     snapshot: &Snapshot,
     facts: &Facts,

@@ -196,7 +196,7 @@ impl GateFact {
 }
 
 /// Each group's worst-case time from its owner losing power until it starts on another node.
-pub fn takeovers(config: &NodeConfig, silencer: Silencer) -> Vec<std::time::Duration> {
+pub(crate) fn takeovers(config: &NodeConfig, silencer: Silencer) -> Vec<std::time::Duration> {
     config.groups.iter().map(|group| config.takeover(group, silencer).total).collect()
 }
 

@@ -1,4 +1,5 @@
-//! Service status notifications to systemd: `sd_notify(3)`, without the library.
+//! Service status notifications to systemd: `sd_notify(3)`. The event loop sends them, and the
+//! crate sd-notify allocates and may block.
 //!
 //! The unit needs `NotifyAccess=all`, because its main process is the supervisor, not the engine.
 use rustix::fd::OwnedFd;
