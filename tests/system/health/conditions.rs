@@ -49,7 +49,7 @@ fn an_address_conflict_is_notified() {
     let alert = wait_for(LIMIT, "the notification", || {
         // Its ARP requests for a missing neighbour reveal the address.
         on_client("ping -c 1 -W 1 -I 10.77.0.100 10.77.0.77");
-        alert_with(&site, "address-conflict")
+        alert_with(&site, "another machine uses a floating address")
     });
     assert!(alert.text.contains("10.77.0.100"), "{alert:?}");
 }

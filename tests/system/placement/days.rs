@@ -70,7 +70,13 @@ impl OrderDays {
                 assert!(!self.has_server(target, group), "it has failed, but {target} serves");
             }
         }
-        assert!(code == 0 || text.contains("refused") || text.contains("is not served"), "{text}");
+        // A group that fails on both nodes moves by itself, which can cancel an order.
+        let is_cancelled = |group: &str| {
+            text.contains(&format!("{group} stays on "))
+                && !NODES.iter().any(|node| self.has_server(node, group))
+        };
+        let is_explained = text.contains("refused") || text.contains("is not served");
+        assert!(code == 0 || is_explained || GROUPS.into_iter().any(is_cancelled), "{text}");
         // No order may remain pending.
         self.shop.wait_status(node, "no order", |status| {
             let is_open = |group| {
