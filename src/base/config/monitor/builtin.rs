@@ -113,10 +113,11 @@ const LONGEST: f64 = 3600.0;
 /// The factor by which fping(8) increases the timeout at each retry.
 const BACKOFF: f64 = 1.5;
 
-impl Builtin {}
-
 impl BuiltinCall {
-    /// As [`Builtin::of`].
+    /// Parses a monitor command line; `None` if the monitor is not built in.
+    ///
+    /// # Errors
+    /// The built-in monitor does not support the arguments.
     pub fn of(program: &str, arguments: &[String]) -> Option<Result<BuiltinCall, String>> {
         let name = program.strip_suffix(".monitor").unwrap_or(program);
         let known = match name {

@@ -1,8 +1,8 @@
 //! The server of the control socket, and the builders of its reports.
 //!
-//! One thread serves the socket ([`Server`]), and the engine holds an [`EnginePort`]. They
+//! One thread serves the socket ([`Server`]), and the engine holds an `EnginePort`. They
 //! communicate through four bounded wait-free queues and one eventfd per direction, so the engine
-//! never waits for a client, takes a lock or allocates. A [`Snapshot`] is built only on request.
+//! never waits for a client, takes a lock or allocates. A `Snapshot` is built only on request.
 mod address_conflicts;
 mod client_conn;
 mod command;
